@@ -89,8 +89,10 @@ class Planner {
   /// A source is deleted right after its handover, so that only one object at a time exists twice.
   void order_steps() {
     next_.steps.insert(next_.steps.begin(), {.text = "store the revision on every node"});
-    std::ranges::stable_sort(next_.steps, {}, [](const PlanStep& step) {
-      return step.kind == StepKind::Retire ? StepKind::Handover : step.kind;
+    std::ranges::stable_sort(next_.steps, {}, [this](const PlanStep& step) {
+      const InstanceRecord* const record = next_.instance(step.instance);
+      const bool is_of_successor = record != nullptr && record->stage == InstanceStage::Incoming;
+      return is_of_successor || step.kind == StepKind::Retire ? StepKind::Handover : step.kind;
     });
   }
 
@@ -286,6 +288,7 @@ class Planner {
     add_step(StepKind::Handover,
              "hand over " + name + " (" + joined_by("; ", found.definition) + ')', successor.id);
     add_step(StepKind::Retire, "delete the previous copy of " + name, was.entry.instance);
+    release_extra_hosts(successor, now);
     warn_of_losses(was, now);
     if (found.changes_code) {
       warnings_.push_back("calls to " + name + " wait during the copy, because its code changes");
@@ -296,6 +299,24 @@ class Planner {
       std::uint64_t& needed = memory_bytes_[next_.nodes[node.value].name];
       needed = std::max(needed, bytes);
     });
+  }
+
+  /// The source's hosts are standbys of the successor during the change, so a configuration master
+  /// may put them in place of members that start late. They must not leave while they are members.
+  void release_extra_hosts(const InstanceRecord& successor, const DefinedObject& now) {
+    const PrincipalSet leaving = successor.extra_hosts - now.entry.hosts();
+    if (leaving.empty() || !now.capabilities().declares(PARLEY_GUARANTEE_NEEDS_CONFIGURATION))
+      return;
+    for (const PrincipalId node : successor.founders) {
+      add_step(StepKind::AddMember,
+               "confirm member " + next_.names_of({node}) + " of " + successor.name, successor.id,
+               {node});
+    }
+    for (const PrincipalId node : leaving.members()) {
+      add_step(StepKind::RemoveMember,
+               "remove " + next_.names_of({node}) + " from " + successor.name, successor.id,
+               {node});
+    }
   }
 
   void warn_of_losses(const DefinedObject& was, const DefinedObject& now) {

@@ -250,7 +250,7 @@ Result<revision::ChangePlan> RunningDeployment::plan(const revision::SharedRevis
   const std::string text = applied_text_of(made->next.documents.back());
   if (own_text_for(made->next.documents.back()) != text) {
     made->warnings.push_back("the node runs from another file, " + path().string() +
-                            ", and keeps its addresses, paths, limits and rules");
+                             ", and keeps its addresses, paths, limits and rules");
   } else if (!made->is_new && from->step() == nullptr && running_.own.text != text) {
     // The file arrived after its revision, or a reload has replaced its settings. The planner
     // repeats a revision that is incomplete.

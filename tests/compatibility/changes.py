@@ -253,6 +253,19 @@ class ChangeTest(unittest.TestCase):
         hosts.kill(1)
         hosts.expect(2, "SET first 1 GET", "1")
 
+    def test_a_leaving_node_gives_its_place_to_a_late_member(self) -> None:
+        hosts = self.hosts
+        hosts.begin()
+        hosts.members, hosts.backend = [0, 1, 3], "'chain'"
+        hosts.write()
+        hosts.parley(0, "keys gen")
+        self.assertIn("confirm member r3", hosts.apply(0, "--no-wait"))
+        wait_until("r3 is left out", lambda: "members changed" in hosts.log(0))
+        hosts.start(3)
+        hosts.apply(0)
+        self.assertNotRegex(hosts.parley(0, "objects members", "kv"), "members .*r2")
+        hosts.expect(3, "GET first", "1")
+
     def test_a_change_survives_the_crash_of_all_nodes(self) -> None:
         hosts = self.hosts
         hosts.begin()
