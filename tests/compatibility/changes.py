@@ -256,9 +256,11 @@ class ChangeTest(unittest.TestCase):
     def test_a_leaving_node_gives_its_place_to_a_late_member(self) -> None:
         hosts = self.hosts
         hosts.begin()
-        hosts.members, hosts.backend = [0, 1, 3], "'chain'"
+        hosts.members = [0, 1, 2, 3]
         hosts.write()
         hosts.parley(0, "keys gen")
+        hosts.members, hosts.backend = [0, 1, 3], "'chain'"
+        hosts.write()
         self.assertIn("confirm member r3", hosts.apply(0, "--no-wait"))
         wait_until("r3 is left out", lambda: "members changed" in hosts.log(0))
         hosts.start(3)
