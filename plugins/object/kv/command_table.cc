@@ -204,6 +204,15 @@ constexpr std::array buckets = [] {
   return positions;
 }();
 
+constexpr CommandSpec with_arity(std::string_view name, std::int8_t arity) {
+  CommandSpec spec = *std::ranges::find(all_commands, name, &CommandSpec::name);
+  spec.arity = arity;
+  return spec;
+}
+
+/// The rows that differ below version_with_newer_options.
+constexpr std::array rows_without_newer_options{with_arity("zrank", 3), with_arity("zrevrank", 3)};
+
 }  // namespace
 
 std::span<const CommandSpec> command_table() {
@@ -221,7 +230,12 @@ const CommandSpec* find_command(std::string_view name) {
 
 const CommandSpec* known_command(std::uint32_t cluster_version, std::string_view name) {
   const CommandSpec* const spec = find_command(name);
-  return spec != nullptr && spec->since <= cluster_version ? spec : nullptr;
+  if (spec == nullptr || spec->since > cluster_version) return nullptr;
+  if (cluster_version >= version_with_newer_options) return spec;
+  for (const CommandSpec& earlier : rows_without_newer_options) {
+    if (earlier.name == spec->name) return &earlier;
+  }
+  return spec;
 }
 
 bool has_arity(const CommandSpec& spec, std::size_t words_count) {

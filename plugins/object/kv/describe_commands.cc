@@ -93,7 +93,7 @@ void for_each_named(const State& state, Words names, Visit&& visit) {
   for (const std::string_view name : names) visit(known_command(state.cluster_version, name));
   if (!names.empty()) return;
   for (const CommandSpec& spec : command_table()) {
-    if (spec.since <= state.cluster_version) visit(&spec);
+    if (spec.since <= state.cluster_version) visit(known_command(state.cluster_version, spec.name));
   }
 }
 

@@ -79,7 +79,7 @@ CommandReply member_score_reply(const SortedSet* set, std::string_view member) {
 }
 
 CommandReply rank_reply(const Call& call, bool reversed) {
-  if (call.words.size() > (call.state.has_newer_options() ? 4U : 3U)) return wrong_arity(call.name);
+  if (call.words.size() > 4) return wrong_arity(call.name);
   const bool with_score = call.words.size() == 4;
   if (with_score && !is_word(call.words[3], "withscore")) return syntax_error();
   const Found<SortedSet> set = call.keys.find_as<SortedSet>(call.words[1]);

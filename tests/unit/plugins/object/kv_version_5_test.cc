@@ -51,6 +51,16 @@ TEST_F(KvVersion5Test, AnOldLogDoesNotRunTheNewerOptions) {
   }
 }
 
+TEST_F(KvVersion5Test, AnOldLogSeesTheEarlierArities) {
+  for (const char* line :
+       {"command getkeys zrank z a withscore", "command getkeys zrevrank z a withscore"}) {
+    object.set_cluster_version(version_with_collections);
+    EXPECT_TRUE(ask(line).starts_with("ERR Invalid number of arguments")) << line;
+    object.set_cluster_version(version_with_newer_options);
+    EXPECT_FALSE(ask(line).starts_with("ERR")) << line;
+  }
+}
+
 TEST_F(KvVersion5Test, TheNewerBitOperationsSetTheFirstOperandApart) {
   ask("mset a x b 1");
   for (const auto& [operation, result] :
