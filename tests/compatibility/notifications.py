@@ -147,6 +147,10 @@ def a_user_has_the_same_rules_everywhere(servers: Servers) -> None:
 
     wait_until("HTTP refuses another key", lambda: "NOPERM" in invoke("SET theirs 1"))
     wait_until("HTTP takes the user's key", lambda: invoke("SET app:1 2") == "OK")
+    expect(ask(one, "ACL SETUSER guest on >secret +@all"), "OK")
+    pulled = post(port, "pull?state=0", "app:secret")[1].get("branch", "1")
+    for foreign in (pulled, pulled.split("-")[0]):
+        expect(post(port, f"push?branch={foreign}", "guest:secret")[0], 403)
     listener.send("SUBSCRIBE room")
     expect(listener.read(), ["subscribe", "room", "1"])
     expect(ask(one, "ACL SETUSER app resetchannels"), "OK")

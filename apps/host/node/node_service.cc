@@ -7,6 +7,7 @@
 #include "apps/host/admin/http_password.h"
 #include "apps/host/code/object_codes.h"
 #include "apps/host/dashboard/page_files.h"
+#include "apps/host/keys/secrets.h"
 #include "apps/host/node/disk_monitor.h"
 #include "apps/host/node/divergence_guard.h"
 #include "apps/host/node/node_health.h"
@@ -16,7 +17,9 @@
 #include "apps/host/node/object_verify.h"
 #include "apps/host/node/recovery_monitor.h"
 #include "apps/host/node/state_exports.h"
+#include "apps/host/os/entropy.h"
 #include "apps/service/transfer/branch_call.h"
+#include "core/loader/sha256.h"
 
 namespace parley {
 namespace {
@@ -42,6 +45,36 @@ std::optional<UserRequest> user_request_of(const HttpRequest& request) {
   return named;
 }
 
+/// Branch numbers are consecutive, and a push returns the result of what was invoked. A named user
+/// therefore gets the number with this suffix, which only this process can compute.
+std::string branch_tag(const UserRequest& caller, std::string_view number) {
+  static const std::string key =
+      std::to_string(random_number()) + ' ' + std::to_string(random_number());
+  std::string text = key;
+  text.append(" ").append(caller.object).append("/").append(caller.user).append(" ").append(number);
+  const Digest digest = sha256(view_of(text));
+  return to_hex(ByteView{digest.bytes}.first(16)).insert(0, 1, '-');
+}
+
+HttpResponse with_branch_tag(const UserRequest& caller, HttpResponse response) {
+  constexpr std::string_view start = R"({"kind":"ok","branch":")";
+  std::string& body = response.body;
+  if (!body.starts_with(start)) return response;
+  const std::size_t end = body.find('"', start.size());
+  body.insert(end, branch_tag(caller, body.substr(start.size(), end - start.size())));
+  return response;
+}
+
+/// Returns false unless the query names a branch that the caller has pulled.
+bool remove_branch_tag(const UserRequest& caller, std::string& query) {
+  constexpr std::string_view start = "branch=";
+  const std::size_t end = query.find('-');
+  if (!query.starts_with(start) || end == std::string::npos) return false;
+  const std::string tag = query.substr(end);
+  query.resize(end);
+  return equal_secrets(tag, branch_tag(caller, query.substr(start.size())));
+}
+
 }  // namespace
 
 void NodeService::handle(const HttpRequest& request, bool loopback, HttpListener::Respond respond) {
@@ -49,19 +82,26 @@ void NodeService::handle(const HttpRequest& request, bool loopback, HttpListener
   // The default user's password is accepted under any name.
   const bool may_name_user =
       client_port_ != nullptr && (refusal ? refusal->status == 401 : !password_);
-  std::optional<UserRequest> named = may_name_user ? user_request_of(request) : std::nullopt;
+  const std::optional<UserRequest> named = may_name_user ? user_request_of(request) : std::nullopt;
   if (!named) return refusal ? respond(*refusal) : handle_trusted(request, std::move(respond));
-  client_port_->authorize(
-      *std::move(named), [this, kept = request, refusal,
-                          answer = std::move(respond)](const UserVerdict& verdict) mutable {
-        if (verdict.status == 401 || (verdict.status == 0 && refusal)) {
-          return answer(refusal.value_or(
-              json_failure(401, "the password is wrong, or the user is disabled")));
-        }
-        if (verdict.status > 200) return answer(json_failure(verdict.status, verdict.text));
-        kept.body.insert(0, verdict.text);
-        handle_trusted(kept, std::move(answer));
-      });
+  client_port_->authorize(*named, [this, caller = *named, kept = request, refusal,
+                                   answer =
+                                       std::move(respond)](const UserVerdict& verdict) mutable {
+    if (verdict.status == 401 || (verdict.status == 0 && refusal)) {
+      return answer(
+          refusal.value_or(json_failure(401, "the password is wrong, or the user is disabled")));
+    }
+    if (verdict.status > 200) return answer(json_failure(verdict.status, verdict.text));
+    if (verdict.status == 0) return handle_trusted(kept, std::move(answer));
+    if (caller.call != "pull" && !remove_branch_tag(caller, kept.query)) {
+      return answer(json_failure(
+          403, "expected ?branch= with a branch that this user has pulled since the node started"));
+    }
+    kept.body.insert(0, verdict.text);
+    handle_trusted(kept, [caller, reply = std::move(answer)](HttpResponse response) {
+      reply(with_branch_tag(caller, std::move(response)));
+    });
+  });
 }
 
 std::optional<HttpResponse> NodeService::refusal_of(const HttpRequest& request,
