@@ -3,6 +3,7 @@
 
 #include <fmt/core.h>
 
+#include <limits>
 #include <sstream>
 #include <thread>
 
@@ -113,22 +114,23 @@ class BackendTour {
       cluster_.note(written.error().message);
       return false;
     }
-    std::optional<int> status = exit_code::unavailable;
+    constexpr int running = std::numeric_limits<int>::min();
+    int status = exit_code::unavailable;
     for (std::uint32_t attempt = 0; status == exit_code::unavailable && attempt <= 2 * kills_;
          ++attempt) {
       for (std::size_t node = 0; node < cluster_.size(); ++node)
         cluster_.await_ready(node, stopping_);
       Child child{command};
-      for (status.reset(); !status && !stopping_;) {
-        status = child.wait(static_cast<int>(100 + prng_.below(1'500)));
+      for (status = running; status == running && !stopping_;) {
+        status = child.wait(static_cast<int>(100 + prng_.below(1'500))).value_or(running);
         cluster_.look_after();
-        if (!status && options_.kills && kills_ < kills_per_handover_max) kill_one();
+        if (status == running && options_.kills && kills_ < kills_per_handover_max) kill_one();
       }
     }
     if (status == exit_code::ok) return true;
     std::ostringstream text;
     text << std::ifstream{log}.rdbuf();
-    cluster_.note(fmt::format("parley apply exited with {}:\n{}", status.value_or(-1), text.str()));
+    cluster_.note(fmt::format("parley apply exited with {}:\n{}", status, text.str()));
     return false;
   }
 
