@@ -127,7 +127,7 @@ TEST_F(CheckVerbTest, ACounterexampleIsKeptAsATest) {
 
 TEST_F(CheckVerbTest, AMutantSurvivesUntilATestHasItsFault) {
   const auto mutate = [&](const std::string& limits) {
-    std::ofstream{folder_ / "once.mommie"} << R"(PROGRAM Once;
+    std::ofstream{path("once.mommie")} << R"(PROGRAM Once;
       CONSTANT Set<Principal> N;
       RECORD Vote { Bool yes; }
       ROLE Node : N {
@@ -137,8 +137,8 @@ TEST_F(CheckVerbTest, AMutantSurvivesUntilATestHasItsFault) {
       }
       INVARIANT One == CARD(PUBLISHED SET OF [N >= 1] Vote) <= 1;
       TEST t { INPUT vote <= 2; )" << limits
-                                           << '}';
-    return run_parley("check --mutate " + (folder_ / "once.mommie").string());
+                                       << '}';
+    return run_parley("check --mutate " + path("once.mommie"));
   };
   const Finished weak = mutate("N = {a};");
   EXPECT_EQ(weak.status, 1);
