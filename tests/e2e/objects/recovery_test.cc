@@ -261,7 +261,7 @@ TEST(RefusalTest, ABackendWithoutRecoveryRefusesAndPrintsTheProcedure) {
   cluster.start("r2");
   EXPECT_EQ(cluster.status_of("r2"), 74);
   EXPECT_TRUE(cluster.logs("r2", "it is empty or was replaced"));
-  EXPECT_TRUE(cluster.logs("r2", "2. Otherwise keep r2 stopped"));
+  EXPECT_TRUE(cluster.logs("r2", "parley apply FILE --renew kv --without r2"));
 
   // Damage that the node finds itself changes nothing on its disk.
   cluster.roll_back("r2");
