@@ -50,8 +50,11 @@ target_link_options(parley_host INTERFACE -Wl,--undefined=parley_languages)
 parley_set_optimization(parley_host ${PARLEY_LESS_OPTIMIZED})
 
 parley_skip_standard_headers(
-  host/admin/http_password.cc lab/byzantine/certificate_forger.cc
-  lab/check/replay.cc parley/campaign/plan_toml.cc)
+  host/admin/http_password.cc lab/check/replay.cc parley/campaign/plan_toml.cc)
+# GCC 12 assumes a negative size in a comparison of shared bytes.
+set_property(SOURCE lab/byzantine/certificate_forger.cc PROPERTY COMPILE_OPTIONS
+  $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overread>)
+set_property(SOURCE lab/byzantine/certificate_forger.cc PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
 # Beast's headers are slow to compile, so changes to the rest of the folder do not include them.
 parley_skip_standard_headers(host/http/http_parser.cc)
 
