@@ -232,7 +232,7 @@ TEST(ClientTest, AWrongPasswordIsABadRequestThatDoesNotShowIt) {
   EXPECT_EQ(reply.status, CallStatus::BadRequest);
   EXPECT_THAT(reply.error, testing::AllOf(HasSubstr("WRONGPASS"), Not(HasSubstr("sesame"))));
   EXPECT_THAT(node.greetings(),
-              ElementsAre(Words{"AUTH", "sesame"}, Words{"CLIENT", "ON-OUTAGE", "ERROR"}));
+              ElementsAre(Words{"AUTH", "sesame"}));
   EXPECT_TRUE(node.calls().empty());
 }
 
