@@ -17,7 +17,10 @@ verb_campaign() {
       compile build parley every_plugin
       "campaign_$1"
       ;;
-    seeds) PARLEY_ALL_SEEDS=1 verb_test -L sim ;;
+    seeds)
+      PARLEY_ALL_SEEDS=1 verb_test -L sim
+      PARLEY_ALL_SEEDS=1 verb_test -L fuzz
+      ;;
     fuzz) campaign_fuzz ;;
     programs) campaign_programs ;;
     models) campaign_models ;;

@@ -21,7 +21,7 @@ class FuzzerTest : public testing::TestWithParam<Fuzzer> {};
 
 TEST_P(FuzzerTest, HoldsUnderMutation) {
   Fuzzer fuzzer = GetParam();
-  fuzzer.mutants = repetitions(fuzzer.mutants);
+  fuzzer.mutants = repetitions(campaign_seeds(fuzzer.mutants));
   const auto broken = run_mutated(fuzzer, seed);
   EXPECT_FALSE(broken) << "property " << broken->property << " at iteration " << broken->iteration
                        << ": " << to_hex(broken->input);
