@@ -351,7 +351,7 @@ endif()
 # The rules of the tree and of the binaries that come out of it.
 file(GLOB tidy_sources CONFIGURE_DEPENDS tidy/*.cc)
 add_library(parley_tidy STATIC ${tidy_sources})
-target_link_libraries(parley_tidy PUBLIC parley_flags)
+target_link_libraries(parley_tidy PUBLIC parley_flags PRIVATE Boost::headers)
 parley_add_test(tidy tree parley_tidy)
 parley_add_test(tidy binaries parley_tidy)
 

@@ -3,7 +3,7 @@
 
 #include <array>
 #include <cstdio>
-#include <regex>
+#include <boost/regex.hpp>
 #include <sstream>
 
 namespace parley::tidy {
@@ -12,7 +12,7 @@ namespace {
 struct ImpureSymbol {
   ImpureSymbol(const char* text, const char* impurity) : pattern(text), what(impurity) {}
 
-  std::regex pattern;  ///< Of the whole demangled name, without its version.
+  boost::regex pattern;  ///< Of the whole demangled name, without its version.
   const char* what;
 };
 
@@ -54,19 +54,19 @@ void for_each_line(std::string_view text, Visit&& visit) {
 
 /// The name on one line of nm's output; empty on other lines.
 std::string symbol_on(const std::string& line) {
-  static const std::regex pattern(R"(^[0-9a-fA-F ]*\s([A-Za-z])\s(.+)$)");
-  std::smatch match;
-  if (!std::regex_match(line, match, pattern)) return {};
+  static const boost::regex pattern(R"(^[0-9a-fA-F ]*\s([A-Za-z])\s(.+)$)");
+  boost::smatch match;
+  if (!boost::regex_match(line, match, pattern)) return {};
   std::string name = match[2];
   return name.substr(0, name.find('@'));
 }
 
 const char* impurity_of(const std::string& symbol, Binary::Kind kind) {
-  static const std::regex lock{lock_symbols};
+  static const boost::regex lock{lock_symbols};
   for (const ImpureSymbol& impure : impure_symbols()) {
-    if (std::regex_match(symbol, impure.pattern)) return impure.what;
+    if (boost::regex_match(symbol, impure.pattern)) return impure.what;
   }
-  if (kind == Binary::Kind::Pure && std::regex_match(symbol, lock)) {
+  if (kind == Binary::Kind::Pure && boost::regex_match(symbol, lock)) {
     return "takes a lock; a machine runs in one thread";
   }
   return nullptr;
@@ -106,11 +106,11 @@ void check_symbol_purity(const Binary& binary, std::string_view symbols, Finding
 void check_static_initialisers(const Binary& binary, std::string_view symbols, Findings& findings) {
   if (binary.kind == Binary::Kind::Plugin || binary.kind == Binary::Kind::Exempt) return;
   std::string object = binary.path;
-  static const std::regex initialiser("_GLOBAL__sub_[ID]_.*|__cxx_global_(var|array)_.*");
+  static const boost::regex initialiser("_GLOBAL__sub_[ID]_.*|__cxx_global_(var|array)_.*");
   for_each_line(symbols, [&](const std::string& line) {
     if (line.ends_with(".o:")) object = line.substr(0, line.size() - 1);
     const std::string symbol = symbol_on(line);
-    if (!std::regex_match(symbol, initialiser)) return;
+    if (!boost::regex_match(symbol, initialiser)) return;
     findings.push_back({object, 0,
                         "runs code before main ('" + symbol +
                             "'); make the variable constinit, or a function's value; do not "

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <array>
 #include <optional>
-#include <regex>
+#include <boost/regex.hpp>
 
 #include "tests/tidy/rules.h"
 
@@ -14,9 +14,9 @@ struct Include {
 };
 
 std::optional<Include> include_on(const std::string& line) {
-  static const std::regex pattern(R"(^\s*#\s*include\s*([<"])([^>"]+)[>"])");
-  std::smatch match;
-  if (!std::regex_search(line, match, pattern)) return std::nullopt;
+  static const boost::regex pattern(R"(^\s*#\s*include\s*([<"])([^>"]+)[>"])");
+  boost::smatch match;
+  if (!boost::regex_search(line, match, pattern)) return std::nullopt;
   return Include{match[2], match[1] == "\""};
 }
 
@@ -202,12 +202,12 @@ const std::vector<Library>& libraries() {
 
 /// Headers of the operating system, and of the standard library's threads.
 bool is_system_header(const std::string& target) {
-  static const std::regex pattern(
+  static const boost::regex pattern(
       "(sys|netinet|arpa|linux|net)/.*|"
       "(unistd|fcntl|dlfcn|link|signal|pthread|poll|spawn|netdb|elf|sched|errno|time|signal)\\.h|"
       "thread|mutex|shared_mutex|condition_variable|future|semaphore|barrier|latch|stop_token|"
       "random|iostream|fstream|csignal|ctime|cerrno");
-  return std::regex_match(target, pattern);
+  return boost::regex_match(target, pattern);
 }
 
 bool may_meet_the_system(const Source& source, const std::string& target) {

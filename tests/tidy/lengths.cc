@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
-#include <regex>
+#include <boost/regex.hpp>
 
 #include "tests/tidy/rules.h"
 
@@ -84,13 +84,13 @@ class FunctionFinder {
   }
 
   Kind kind_of_block() const {
-    static const std::regex is_namespace(R"(\bnamespace\b|^\s*extern\s+"\s*"\s*$)");
-    static const std::regex is_type(R"(\b(class|struct|union|enum)\b[^()=]*$)");
+    static const boost::regex is_namespace(R"(\bnamespace\b|^\s*extern\s+"\s*"\s*$)");
+    static const boost::regex is_type(R"(\b(class|struct|union|enum)\b[^()=]*$)");
     const bool outside = blocks_.empty() || blocks_.back().kind == Kind::Namespace ||
                          blocks_.back().kind == Kind::Type;
     if (!outside) return Kind::Other;
-    if (std::regex_search(head_, is_namespace)) return Kind::Namespace;
-    if (std::regex_search(head_, is_type)) return Kind::Type;
+    if (boost::regex_search(head_, is_namespace)) return Kind::Namespace;
+    if (boost::regex_search(head_, is_type)) return Kind::Type;
     // A call in an initialiser is none: `constexpr std::array table = std::to_array({`.
     const std::string before = head_.substr(0, head_.find('('));
     const bool initialises = before.find(" = ") != std::string::npos;
@@ -103,7 +103,7 @@ class FunctionFinder {
 };
 
 std::string squeezed(const std::string& head) {
-  std::string text = std::regex_replace(head, std::regex(R"(\s+)"), " ");
+  std::string text = boost::regex_replace(head, boost::regex(R"(\s+)"), " ");
   return text.substr(text.find_first_not_of(' '));
 }
 

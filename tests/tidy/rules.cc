@@ -2,7 +2,7 @@
 #include "tests/tidy/rules.h"
 
 #include <algorithm>
-#include <regex>
+#include <boost/regex.hpp>
 
 namespace parley::tidy {
 namespace {
@@ -42,39 +42,39 @@ void check_header_guard(const Source& source, Findings& findings) {
 
 void check_open_ends(const Source& source, Findings& findings) {
   // Written in two halves, or this file would break its own rule.
-  static const std::regex pattern(
+  static const boost::regex pattern(
       "\\b(TO"
       "DO|FIX"
       "ME|XX"
       "X)\\b");
   for (std::size_t i = 0; i < source.lines.size(); ++i) {
-    if (!std::regex_search(source.lines[i], pattern)) continue;
+    if (!boost::regex_search(source.lines[i], pattern)) continue;
     findings.push_back({source.path, i + 1, "finish it, or describe the limit as it is"});
   }
 }
 
 void check_file_name(const Source& source, Findings& findings) {
-  static const std::regex vague(
+  static const boost::regex vague(
       R"((^|[/_])(util|utils|common|manager|helper|helpers|misc)([_./]|$))");
-  if (std::regex_search(source.path, vague)) {
+  if (boost::regex_search(source.path, vague)) {
     findings.push_back({source.path, 0, "name the file after what is in it"});
   }
-  static const std::regex snake_case(R"(([a-z0-9_.]+/)*[a-z0-9_.]+)");
-  if (source.is_cpp() && !std::regex_match(source.path, snake_case)) {
+  static const boost::regex snake_case(R"(([a-z0-9_.]+/)*[a-z0-9_.]+)");
+  if (source.is_cpp() && !boost::regex_match(source.path, snake_case)) {
     findings.push_back({source.path, 0, "C++ files and folders are snake_case"});
   }
 }
 
 void check_generated_file(const Source& source, Findings& findings) {
-  static const std::regex generated(
+  static const boost::regex generated(
       R"(.*(\.(o|a|so|gch|pyc|log|orig|rej|swp|trace|bak|profraw)|~|/core|\.pb\.(cc|h)))");
-  if (!std::regex_match(source.path, generated)) return;
+  if (!boost::regex_match(source.path, generated)) return;
   findings.push_back({source.path, 0, "it is made by a tool; make it in a build folder instead"});
 }
 
 /// Names of places and people that mean nothing to a reader of the project.
 void check_foreign_words(const Source& source, Findings& findings) {
-  static const std::regex pattern(R"((^|[^A-Za-z0-9_.])/wo)"
+  static const boost::regex pattern(R"((^|[^A-Za-z0-9_.])/wo)"
                                   R"(rk\b|\.lib)"
                                   R"(rary\b|\bshared/(des)"
                                   R"(ign|ref)"
@@ -83,7 +83,7 @@ void check_foreign_words(const Source& source, Findings& findings) {
                                   R"(ild|pco)"
                                   R"(mmit)\b)");
   for (std::size_t i = 0; i < source.lines.size(); ++i) {
-    if (!std::regex_search(source.lines[i], pattern)) continue;
+    if (!boost::regex_search(source.lines[i], pattern)) continue;
     findings.push_back({source.path, i + 1, "the project speaks of itself only; leave this out"});
   }
 }

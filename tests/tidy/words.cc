@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <regex>
+#include <boost/regex.hpp>
 
 #include "tests/tidy/rules.h"
 
@@ -87,10 +87,10 @@ void check_banned_words(const Source& source, Findings& findings) {
   if (!source.is_cpp()) return;
   for (const BannedWord& word : banned_words()) {
     if (!applies(word, source)) continue;
-    const std::regex pattern(word.pattern);
+    const boost::regex pattern(word.pattern);
     for (std::size_t i = 0; i < source.code.size(); ++i) {
-      std::smatch match;
-      if (!std::regex_search(source.code[i], match, pattern)) continue;
+      boost::smatch match;
+      if (!boost::regex_search(source.code[i], match, pattern)) continue;
       findings.push_back({source.path, i + 1, "'" + match.str() + "' is banned here: " + word.fix});
     }
   }

@@ -61,9 +61,9 @@ TEST_F(TlaTest, EveryModuleParses) {
     files += " " + exported(program).string() + "/*.tla";
   }
   const std::string parser = source_root() + "/tests/e2e/mommie/parse_tla.cjs";
-  // The grammar needs about half a minute of processor time, which other tests compete for.
+  // Optimizing the WebAssembly of the grammar would take half a minute.
   const Finished run =
-      run_shell("NODE_PATH=" + modules + " node " + parser + files, std::chrono::minutes{5});
+      run_shell("NODE_PATH=" + modules + " node --liftoff-only " + parser + files, std::chrono::minutes{5});
   EXPECT_EQ(run.status, 0);
   EXPECT_EQ(run.output, "");
 }
