@@ -93,6 +93,7 @@ check_files
 cp -r "$source_dir/configs" "$source_dir/apps" "$scratch"
 # Only a node with TLS links exports the expiry of its certificate.
 printf '[[link]]\nbetween = "* <-> *"\nkind = "tls"\n' >>"$scratch/configs/kv.toml"
+printf '[backup]\ndirectory = "backups"\n' >>"$scratch/configs/kv.toml"
 gather kv 127.0.0.1:9411 gather_leader
 gather reliable_broadcast 127.0.0.1:9471 true
 gather coordinated_phases 127.0.0.1:9491 true

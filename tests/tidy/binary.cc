@@ -2,8 +2,8 @@
 #include "tests/tidy/binary.h"
 
 #include <array>
-#include <cstdio>
 #include <boost/regex.hpp>
+#include <cstdio>
 #include <sstream>
 
 namespace parley::tidy {

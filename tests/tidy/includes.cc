@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <array>
-#include <optional>
 #include <boost/regex.hpp>
+#include <optional>
 
 #include "tests/tidy/rules.h"
 

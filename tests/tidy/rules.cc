@@ -75,13 +75,13 @@ void check_generated_file(const Source& source, Findings& findings) {
 /// Names of places and people that mean nothing to a reader of the project.
 void check_foreign_words(const Source& source, Findings& findings) {
   static const boost::regex pattern(R"((^|[^A-Za-z0-9_.])/wo)"
-                                  R"(rk\b|\.lib)"
-                                  R"(rary\b|\bshared/(des)"
-                                  R"(ign|ref)"
-                                  R"(erence|se)"
-                                  R"(eds)\b|\b(pbu)"
-                                  R"(ild|pco)"
-                                  R"(mmit)\b)");
+                                    R"(rk\b|\.lib)"
+                                    R"(rary\b|\bshared/(des)"
+                                    R"(ign|ref)"
+                                    R"(erence|se)"
+                                    R"(eds)\b|\b(pbu)"
+                                    R"(ild|pco)"
+                                    R"(mmit)\b)");
   for (std::size_t i = 0; i < source.lines.size(); ++i) {
     if (!boost::regex_search(source.lines[i], pattern)) continue;
     findings.push_back({source.path, i + 1, "the project speaks of itself only; leave this out"});

@@ -62,8 +62,8 @@ TEST_F(TlaTest, EveryModuleParses) {
   }
   const std::string parser = source_root() + "/tests/e2e/mommie/parse_tla.cjs";
   // Optimizing the WebAssembly of the grammar would take half a minute.
-  const Finished run =
-      run_shell("NODE_PATH=" + modules + " node --liftoff-only " + parser + files, std::chrono::minutes{5});
+  const Finished run = run_shell("NODE_PATH=" + modules + " node --liftoff-only " + parser + files,
+                                 std::chrono::minutes{5});
   EXPECT_EQ(run.status, 0);
   EXPECT_EQ(run.output, "");
 }

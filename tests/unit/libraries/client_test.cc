@@ -231,8 +231,7 @@ TEST(ClientTest, AWrongPasswordIsABadRequestThatDoesNotShowIt) {
   const CallReply reply = Client{options}.call(add);
   EXPECT_EQ(reply.status, CallStatus::BadRequest);
   EXPECT_THAT(reply.error, testing::AllOf(HasSubstr("WRONGPASS"), Not(HasSubstr("sesame"))));
-  EXPECT_THAT(node.greetings(),
-              ElementsAre(Words{"AUTH", "sesame"}));
+  EXPECT_THAT(node.greetings(), ElementsAre(Words{"AUTH", "sesame"}));
   EXPECT_TRUE(node.calls().empty());
 }
 
