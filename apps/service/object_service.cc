@@ -504,9 +504,10 @@ VersionGate& ObjectService::gate_of(InstanceId object) {
 ObjectStatus ObjectService::status(InstanceId object) const {
   object = hosted(object);
   const bool is_suspended = driver_.suspension(object) != nullptr;
+  const SharedMembership membership = driver_.membership(object);
   return object_status_of(tables_.deployment, self_,
                           is_suspended ? nullptr : driver_.machine(object),
-                          *driver_.membership(object));
+                          membership == nullptr ? Membership{} : *membership);
 }
 
 const Object* ObjectService::replica(InstanceId object) const {
@@ -520,7 +521,8 @@ const Object* ObjectService::replica(InstanceId object) const {
 bool ObjectService::follows_log(InstanceId object) const {
   object = hosted(object);
   const SharedMembership membership = driver_.membership(object);
-  return membership->members.contains(self_) || membership->learners.contains(self_);
+  // A node that is leaving does not host the successor of a handover.
+  return membership != nullptr && (membership->members.contains(self_) || membership->learners.contains(self_));
 }
 
 bool ObjectService::has_single_log(InstanceId object) const {

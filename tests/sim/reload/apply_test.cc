@@ -119,6 +119,12 @@ TEST(ApplySimulationTest, RedisClientsFollowTheStore) {
     EXPECT_GT(evaluations(report, check), 0U) << check;
 }
 
+TEST(ApplySimulationTest, ALeavingNodeWithRedisClientsDoesNotHostTheSuccessor) {
+  Plan plan = changes::change_plan();
+  plan.workloads = {{.asking = Asking::Redis, .clients = 2}};
+  EXPECT_GT(evaluations(run_seeds({"other_members", "pbft"}, plan, 2), "opened_equals_sealed"), 0U);
+}
+
 // These are the wrong variants of apps/examples/handover, except for the one about split objects.
 TEST(ApplySimulationTest, EachSeededBugIsFound) {
   using enum HandoverMutation;
