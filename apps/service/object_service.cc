@@ -522,7 +522,8 @@ bool ObjectService::follows_log(InstanceId object) const {
   object = hosted(object);
   const SharedMembership membership = driver_.membership(object);
   // A node that is leaving does not host the successor of a handover.
-  return membership != nullptr && (membership->members.contains(self_) || membership->learners.contains(self_));
+  return membership != nullptr &&
+         (membership->members.contains(self_) || membership->learners.contains(self_));
 }
 
 bool ObjectService::has_single_log(InstanceId object) const {

@@ -48,8 +48,8 @@ campaign_simulate() {
       status=1
     printf '%-34s %8s %10s %12s %8s %10s\n' "$file" "$(number_in "$report" runs)" \
       "$(number_in "$report" callers_done)" "$(number_in "$report" machine_steps)" \
-      "$(($(number_in "$report" elapsed_ms) / 1000))" "$(grep -c '"command"' "$report" || true)"
-    grep -E '"(invariant|message|command)"' "$report" || true
+      "$(($(number_in "$report" elapsed_ms) / 1000))" "$(grep -c '"command":' "$report" || true)"
+    grep -E '"(invariant|message|command)":' "$report" || true
   done
   rm -f "$report"
   return "$status"
@@ -113,8 +113,8 @@ campaign_apply() {
         build/bin/parley simulate "$file" "${options[@]}" --jobs "$(nproc)" --json >"$report" ||
           status=1
         printf '%-16s %-16s %-10s %6s %10s\n' "$from" "$to" "$kind" \
-          "$(number_in "$report" runs)" "$(grep -c '"command"' "$report" || true)"
-        grep -E '"(invariant|message|command)"' "$report" || true
+          "$(number_in "$report" runs)" "$(grep -c '"command":' "$report" || true)"
+        grep -E '"(invariant|message|command)":' "$report" || true
         first=$((first + seeds))
       done
     done
