@@ -103,8 +103,8 @@ std::string_view cancel_reason_text(CancelReason reason) {
                                         "the object is frozen for an upgrade",
                                         "the new code does not accept the object's snapshot",
                                         "the new instance made no progress",
-                                        "one key, or an object that cannot be copied in parts, "
-                                        "exceeds 250 MiB; export and import it instead"};
+                                        ("one key, or an object that cannot be copied in parts, "
+                                         "exceeds 250 MiB; export and import it instead")};
   return texts[static_cast<std::size_t>(reason)];
 }
 

@@ -124,7 +124,7 @@ void Subscriptions::take_changes(std::size_t size, std::vector<std::string>& wor
     if (name.size() > channel_size_max) continue;
     words.insert(words.end(),
                  {std::string(1, "cps"[kind]), name, std::to_string(subscribers_of(name, kind))});
-    taken += name.size() + sizeof(name);
+    taken += name.size() + sizeof(std::string);
   }
 }
 

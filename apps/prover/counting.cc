@@ -87,7 +87,7 @@ void Counting::propose_ranks(const Symbolic& set, const Term& rank, const std::s
   const Substitution first{{rank->operands[0], two[0]}};
   const Substitution second{{rank->operands[0], two[1]}};
   const Symbolic one = substitute(set, first);
-  const Symbolic other = substitute(set, second);
+  const Symbolic rival = substitute(set, second);
   for (const auto& [group, group_size] : constant_sets_) {
     proposals_.push_back({text + " is at most " + text_of(group_size),
                           for_all(two, is_within(one, group)),
@@ -96,7 +96,7 @@ void Counting::propose_ranks(const Symbolic& set, const Term& rank, const std::s
     const Term differ = all({has_member(group, scalar(two[0])), has_member(group, scalar(two[1])),
                              negation(equal(two[0], two[1]))});
     // Of two finite sets, a strict subset is smaller.
-    const Term is_strict = negation(equal(is_within(one, other), is_within(other, one)));
+    const Term is_strict = negation(equal(is_within(one, rival), is_within(rival, one)));
     const Term has_own_rank = negation(equal(substitute(rank, first), substitute(rank, second)));
     proposals_.push_back(
         {text + " is different for each of the " + text_of(group_size) + " members",
@@ -190,21 +190,21 @@ Term Counting::remainder(const Term& dividend, const Term& divisor) {
   return remainder_symbol(dividend, divisor);
 }
 
-Symbolic Counting::range(const Term& low, const Term& high) {
-  const Term width = arithmetic("-", high, low);
+Symbolic Counting::range(const Term& bottom, const Term& top) {
+  const Term width = arithmetic("-", top, bottom);
   const bool is_fixed =
       std::ranges::all_of(free_variables(width), [&](const Term& one) { return one == me_; });
   const std::int64_t listed_max = number_of(width).value_or(3);
   if (listed_max > 16 || (!number_of(width) && !(universe_.is_small() && is_fixed))) {
     const Term one = variable("Int");
-    return set_of({{{one}, all({at_most(low, one), at_most(one, high)}), scalar(one)}});
+    return set_of({{{one}, all({at_most(bottom, one), at_most(one, top)}), scalar(one)}});
   }
   // A small universe has only short ranges.
   state(truth(true), at_most(width, number(listed_max)));
   Symbolic set = set_of({});
   for (std::int64_t i = 0; i <= listed_max; ++i) {
     set.families.push_back(
-        {{}, at_most(number(i), width), scalar(arithmetic("+", low, number(i)))});
+        {{}, at_most(number(i), width), scalar(arithmetic("+", bottom, number(i)))});
   }
   return set;
 }

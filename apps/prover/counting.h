@@ -28,7 +28,7 @@ class Counting {
   /// Precondition: the members are numbers or principals, and `absent` is one too.
   Term nth(const Symbolic& set, const Term& position, const Term& absent);
   Term remainder(const Term& dividend, const Term& divisor);
-  Symbolic range(const Term& low, const Term& high);
+  Symbolic range(const Term& bottom, const Term& top);
   /// Records that the program adds these numbers, which keeps the remainder by either.
   void note_sum(const Term& left, const Term& right);
 

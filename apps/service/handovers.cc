@@ -312,7 +312,7 @@ bool Handovers::is_drained(InstanceId source) const {
 }
 
 std::optional<EventCursor> Handovers::next_events(InstanceId source, InstanceId successor) const {
-  const EventCursor missed{.sequence = UINT64_MAX};
+  EventCursor missed{.sequence = UINT64_MAX};
   const auto found = runs_.find(successor);
   if (found == runs_.end() || found->second.source != source) return missed;
   const Run& run = found->second;

@@ -8,6 +8,7 @@
 #include "core/api/configuration.h"
 #include "core/base/overloaded.h"
 #include "core/kernel/kernel_notes.h"
+#include "core/kernel/log_entry.h"
 #include "core/kernel/recovery/policy.h"
 #include "core/kernel/wires.h"
 

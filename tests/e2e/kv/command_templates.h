@@ -256,8 +256,8 @@ inline const Lines sketches_and_places = {
     "GEOADD places [ NX|XX ] [ CH ] { $longitude $latitude $member|# }",
     "GEODIST places|places|absent $member $member [ $unit ]",
     "GEOHASH places|places|key:a { $member }",
-    "GEOSEARCH places FROMLONLAT $longitude $latitude BYRADIUS $distance $unit ASC|DESC [ WITHDIST "
-    "] [ WITHHASH ]",
+    ("GEOSEARCH places FROMLONLAT $longitude $latitude BYRADIUS $distance $unit ASC|DESC "
+     "[ WITHDIST ] [ WITHHASH ]"),
     "GEOSEARCHSTORE near places FROMMEMBER $member BYBOX $distance $distance $unit",
     "GEORADIUS places $longitude $latitude $distance $unit STORE near",
     "GEORADIUSBYMEMBER_RO places $member $distance $unit ASC WITHDIST",

@@ -11,9 +11,9 @@
 namespace parley::mommie::check::coverage_test {
 namespace {
 
-using testing::Contains;
-using testing::HasSubstr;
-using testing::IsEmpty;
+using ::testing::Contains;
+using ::testing::HasSubstr;
+using ::testing::IsEmpty;
 
 std::string outcome_of(const Report& report) {
   if (report.violation) {
@@ -22,11 +22,11 @@ std::string outcome_of(const Report& report) {
   return report.complete() && report.cut_by_bound.empty() ? "holds" : "undecided";
 }
 
-class ModelCoverageTest : public testing::TestWithParam<CoverageCase> {};
+class ModelCoverageTest : public ::testing::TestWithParam<CoverageCase> {};
 
 TEST_P(ModelCoverageTest, GivesTheExpectedVerdictWithAndWithoutReductions) {
   const CheckedProgram program{GetParam().source};
-  ASSERT_THAT(program.diagnostics(), testing::Not(HasSubstr("error[")));
+  ASSERT_THAT(program.diagnostics(), ::testing::Not(HasSubstr("error[")));
   for (const Options& options : {Options{}, unreduced()}) {
     const Report report = program.run(options);
     EXPECT_EQ(outcome_of(report), GetParam().outcome);
@@ -36,7 +36,7 @@ TEST_P(ModelCoverageTest, GivesTheExpectedVerdictWithAndWithoutReductions) {
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(, ModelCoverageTest, testing::ValuesIn(coverage_cases()),
+INSTANTIATE_TEST_SUITE_P(, ModelCoverageTest, ::testing::ValuesIn(coverage_cases()),
                          [](const auto& one) { return one.param.name; });
 
 std::vector<std::string> assumptions_in(const std::string& source) {

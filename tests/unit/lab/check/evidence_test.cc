@@ -11,8 +11,8 @@
 namespace parley::mommie::check::evidence_test {
 namespace {
 
-using testing::Contains;
-using testing::HasSubstr;
+using ::testing::Contains;
+using ::testing::HasSubstr;
 
 Options compositional() {
   Options options;
@@ -31,7 +31,7 @@ std::string outcome_of(const Report& report) {
 void expect_outcome(const std::string& source, const std::string& expected) {
   SCOPED_TRACE(source);
   const CheckedProgram program{source};
-  ASSERT_THAT(program.diagnostics(), testing::Not(HasSubstr("error[")));
+  ASSERT_THAT(program.diagnostics(), ::testing::Not(HasSubstr("error[")));
   for (Options options : {unreduced(), Options{}, compositional()}) {
     options.states_max = 5'000;
     const Report report = program.run(options);
