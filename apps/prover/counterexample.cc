@@ -4,15 +4,10 @@
 #include <algorithm>
 
 #include "apps/lang/mommie/words.h"
+#include "apps/text/comma_separated.h"
 
 namespace parley::mommie::prover {
 namespace {
-
-std::string with_commas(const std::vector<std::string>& parts) {
-  std::string text;
-  for (const std::string& part : parts) text += (text.empty() ? "" : ", ") + part;
-  return text;
-}
 
 /// Prints the part of a solver's model that a goal depends on. It asks for the same terms in the
 /// same order whatever their values are, so a first pass without values can collect them.
@@ -93,7 +88,7 @@ class ModelPrinter {
         const std::string key = text(type.arguments[0], one.parts[0]);
         return key + " -> " + text(type.arguments[1], one.parts[1]);
       };
-      return '{' + with_commas(members(value, print)) + '}';
+      return '{' + comma_separated(members(value, print)) + '}';
     }
     if (value.term) return scalar_text(type, ask(value.term));
     if (type.kind == TypeKind::Record) {
@@ -101,7 +96,7 @@ class ModelPrinter {
       std::vector<std::string> fields(value.parts.size());
       for (std::size_t i = 0; i < fields.size(); ++i)
         fields[i] = text(record.fields[i].type, value.parts[i]);
-      return record.name + '(' + with_commas(fields) + ')';
+      return record.name + '(' + comma_separated(fields) + ')';
     }
     const bool is_zero = ask(value.parts[0].term) == "0";
     const std::string inner = text(type.arguments[0], value.parts[1]);

@@ -67,7 +67,7 @@ const std::vector<Room>& rooms() {
       {"oracle", {"core/api"}},
       {"apps/text", {"core/text"}},
       {"apps/lang", {"core/api", "core/text", "plugins/kit"}},
-      {"apps/prover", {"apps/lang"}},
+      {"apps/prover", {"core/text", "apps/lang"}},
       {"apps/trace", {"core/api", "core/kernel"}},
       {"apps/history", {"core/api", "core/kernel"}},
       {"apps/handover", {"core/api", "core/objects", "plugins/kit"}},

@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "apps/lang/joined_files.h"
+#include "apps/text/comma_separated.h"
 #include "apps/text/json_writer.h"
 #include "core/text/text.h"
 
@@ -56,12 +57,6 @@ std::vector<std::string> uncovered_names(const ProofResult& result) {
   }
   for (const mommie::Audit& audit : result.program.audits) names.push_back(audit.name);
   return names;
-}
-
-std::string proof_names(const std::vector<std::string>& names) {
-  std::string text;
-  for (const std::string& name : names) text += (text.empty() ? "" : ", ") + name;
-  return text;
 }
 
 /// The heading stands beside the first line.
@@ -128,13 +123,13 @@ std::string proof_as_text(const ProofResult& result, bool verbose) {
                           : "Split a property into smaller lemmas, or name those that it needs "
                             "with USING.\n");
   }
-  const std::string invariants = proof_names(covered_names(result, false));
+  const std::string invariants = comma_separated(covered_names(result, false));
   return fmt::format("proved: {} of {}, for all constants that satisfy the assumptions\n",
                      invariants.empty() ? "the lemmas" : invariants, result.program.name) +
-         proof_section("lemmas", {proof_names(covered_names(result, true))}) +
+         proof_section("lemmas", {comma_separated(covered_names(result, true))}) +
          proof_section("assumes", proof_assumptions(result)) + details +
-         proof_section("never fires", {proof_names(report.dead_transitions)}) +
-         proof_section("not covered", {proof_names(uncovered_names(result))});
+         proof_section("never fires", {comma_separated(report.dead_transitions)}) +
+         proof_section("not covered", {comma_separated(uncovered_names(result))});
 }
 
 std::string proof_as_json(const ProofResult& result) {

@@ -1,0 +1,17 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Joins texts for a report. For quoted names in a message, see listed() in suggestion.h.
+#pragma once
+
+#include <string>
+#include <vector>
+
+namespace parley {
+
+inline std::string comma_separated(const std::vector<std::string>& parts) {
+  std::string text;
+  for (const std::string& part : parts) text += (text.empty() ? "" : ", ") + part;
+  return text;
+}
+
+}  // namespace parley
