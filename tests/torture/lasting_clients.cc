@@ -37,7 +37,7 @@ bool LastingClients::expect(const RespReply& reply, const std::string& wanted,
   return found == wanted;
 }
 
-/// The subscriber lags a few messages behind, so that some are under way at any moment.
+/// The subscriber lags a few messages behind, so that some are in flight at any moment.
 void LastingClients::publish() {
   constexpr std::uint64_t lag = 16;
   std::uint64_t published = 0;

@@ -68,7 +68,7 @@ class BackupWriter::Series {
     return base_->append(chunk);
   }
 
-  /// Tails are useless if somebody has deleted their base.
+  /// Tails are useless if their base has been deleted.
   Status check_base() const {
     const std::filesystem::path file = backup_file_path(target_.series, true, last_base_);
     std::error_code ignored;
