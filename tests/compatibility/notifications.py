@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Checks the promises of docs/clients/redis-{blocking,caching,users}.md on three nodes."""
+"""Checks the promises of docs/clients/redis-{blocking,users}.md on three nodes."""
 
 import argparse
 import base64
