@@ -49,6 +49,22 @@ void for_each_value(const ChartPanel& panel, Visit&& visit) {
   }
 }
 
+/// Round numbers from zero to at least `most`.
+std::vector<double> even_steps(double most) {
+  const double decade = std::pow(10, std::floor(std::log10(most / 4)));
+  double step = decade;
+  for (const double times : {2, 5, 10}) {
+    if (most / step > 6) step = decade * times;
+  }
+  std::vector<double> values{0};
+  while (values.back() < most) values.push_back(step * static_cast<double>(values.size()));
+  return values;
+}
+
+double width_of(const ChartPanel& panel) {
+  return panel.is_timeline ? 2 * panel_width : panel_width;
+}
+
 /// Where lines are drawn across: some even steps from zero on, or whole decades where values
 /// differ by more.
 struct Steps {
@@ -60,14 +76,9 @@ struct Steps {
       most = std::max(most, value.most);
     });
     if (most == 0) most = 1;
-    is_linear = most < 20 * least;
+    is_linear = panel.is_timeline || most < 20 * least;
     if (is_linear) {
-      const double decade = std::pow(10, std::floor(std::log10(most / 4)));
-      double step = decade;
-      for (const double times : {2, 5, 10}) {
-        if (most / step > 6) step = decade * times;
-      }
-      for (double at = 0; at < most + step; at += step) values.push_back(at);
+      values = even_steps(most);
     } else {
       const double high = std::ceil(std::log10(most));
       for (double decade = std::floor(std::log10(least)); decade <= high; ++decade) {
@@ -84,6 +95,7 @@ std::vector<double> places_of(const ChartPanel& panel) {
   std::set<double> places;
   for_each_value(panel, [&](const ChartValue& value) { places.insert(value.x); });
   if (places.empty()) places.insert(1);
+  if (panel.is_linear && *places.rbegin() > 0) return even_steps(*places.rbegin());
   return {places.begin(), places.end()};
 }
 
@@ -101,6 +113,13 @@ class Drawing {
 
   void draw(const ColourOf& colour_of) {
     axes();
+    for (const auto& [label, at] : panel_.events) {
+      const double top = y(steps_.values.back());
+      out_ += fmt::format(
+          "<path d=\"M{:.1f} {:.1f}V{:.1f}\" stroke=\"#555\" stroke-dasharray=\"3 3\"/>\n", x(at),
+          top - 12, y(0));
+      text(x(at) + 5, top - 4, "start", label);
+    }
     for (const auto& [name, line] : panel_.references) {
       draw(line, colour_of.at(name), " stroke-dasharray=\"5 4\"", "white");
     }
@@ -111,7 +130,7 @@ class Drawing {
 
  private:
   double x(double value) const {
-    return left_ + margin + (panel_width - margin - 20) * across_.share(value);
+    return left_ + margin + (width_of(panel_) - margin - 20) * across_.share(value);
   }
   double y(double value) const {
     return top_ + panel_height - 40 - (panel_height - 80) * up_.share(value);
@@ -122,7 +141,7 @@ class Drawing {
   }
 
   void axes() {
-    const double middle = left_ + panel_width / 2;
+    const double middle = left_ + width_of(panel_) / 2;
     text(middle, top_ + 20, "middle", panel_.title + ", " + panel_.unit);
     for (const double step : steps_.values) {
       out_ += fmt::format(
@@ -151,6 +170,7 @@ class Drawing {
     out_ +=
         fmt::format("<polyline points=\"{}\" fill=\"none\" stroke=\"{}\" stroke-width=\"2\"{}/>\n",
                     points, colour, dashes);
+    if (panel_.is_timeline) return;
     for (const ChartValue& value : line) {
       // The whisker, with its ends, and the dot.
       out_ += fmt::format(
@@ -203,7 +223,8 @@ std::string draw_chart(const std::string& caption, std::vector<ChartPanel> panel
       }
     }
   }
-  const double width = panel_width * static_cast<double>(panels.size());
+  double width = 0;
+  for (const ChartPanel& panel : panels) width += width_of(panel);
   std::string drawn;
   double top = 30;
   if (!remark.empty()) {
@@ -211,8 +232,10 @@ std::string draw_chart(const std::string& caption, std::vector<ChartPanel> panel
     top += row_height;
   }
   top = draw_legend(colour_of, width, top, drawn);
-  for (std::size_t i = 0; i < panels.size(); ++i) {
-    Drawing{panels[i], panel_width * static_cast<double>(i), top, drawn}.draw(colour_of);
+  double left = 0;
+  for (const ChartPanel& panel : panels) {
+    Drawing{panel, left, top, drawn}.draw(colour_of);
+    left += width_of(panel);
   }
   return fmt::format(
       "<svg xmlns=\"http://www.w3.org/2000/svg\" viewBox=\"0 0 {0} {1}\" "

@@ -23,8 +23,10 @@ struct ChartPanel {
   std::string below{};  ///< What the values of x are.
   using Lines = std::map<std::string, std::vector<ChartValue>>;
   Lines lines{};
-  Lines references{};      ///< What others measured of the same, drawn with dashes.
-  bool is_linear = false;  ///< From left to right; otherwise logarithmic.
+  Lines references{};        ///< What others measured of the same, drawn with dashes.
+  bool is_linear = false;    ///< From left to right; otherwise logarithmic.
+  bool is_timeline = false;  ///< Twice as wide, without dots, and with a vertical axis from zero.
+  std::map<std::string, double> events{};  ///< Labelled vertical lines.
 };
 
 /// `remark` stands below the caption.

@@ -126,8 +126,8 @@ void ExperimentResults::draw(const Experiment& experiment) {
   }
   std::ofstream{folder_ / fmt::format("{}.svg", experiment.name)}
       << draw_chart(experiment.title, std::move(panels),
-                    "Dots are medians over seeds, whiskers show the minimum and maximum, dashed "
-                    "lines are the baselines of docs/performance/evaluation.md");
+                    "Dots are medians over the seeds, and whiskers show their range. Dashed lines "
+                    "are baselines.");
 }
 
 std::uint64_t ExperimentResults::runs_with(const char* figure) const {

@@ -6,7 +6,7 @@
 # Sourced by `dev`. For each program bench_NAME there is a function smoke_NAME.
 
 readonly smoke_folder=build/bench/smoke
-readonly smoke_seconds_max=180
+readonly smoke_seconds_max=300
 
 # run_briefly NAME ARGUMENT...: runs bench_NAME and keeps its output in NAME.txt.
 run_briefly() {
@@ -44,14 +44,19 @@ smoke_core() {
 smoke_link() { run_briefly link --seconds 0.03 && expect_rows link '^ +[0-9]+ +[0-9]+ ' 6; }
 
 smoke_kv() {
-  run_briefly kv --quick --seconds 0.3 --keys 20000 --systems multi_paxos,etcd,redis,pbft \
-    --out "$smoke_folder" &&
+  run_briefly kv --quick --seconds 0.3 --keys 20000 --out "$smoke_folder" \
+    --systems multi_paxos,etcd,redis,redis_replicated,valkey_replicated,floor,pbft &&
     expect_values kv '.throughput.rows[].per_second.median' '.idle[].seconds' \
       '.targets.rows[].parley[]' '.overhead[].ratio' '.ado[].ratio' \
-      '.backends.rows[].per_second.median' \
+      '.backends, .peers, .latency | .rows[].per_second.median' \
+      '.background.rows[].ratio.median' '.timeline[].longest_seconds' \
       '.memory[].keys_written' '.recovery[].seconds' '.failover[].median' \
       '.byzantine.puts[].ratio' '.byzantine.memory[].samples[].replica_bytes' \
-      '.catch_up | .seconds, .puts_per_second_after'
+      '.catch_up | .seconds, .puts_per_second_after' || return
+  # In the cloud profile, no replicated write can be faster than a round trip and a sync.
+  run_briefly kv --quick --only peers --profile cloud --out "$smoke_folder" \
+    --systems redis_replicated,valkey_replicated,floor &&
+    expect_values kv '.peers.rows[] | select(.workload | startswith("SET")) | .p50_ms.min - 3.8'
 }
 
 smoke_deployments() {

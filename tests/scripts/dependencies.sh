@@ -224,6 +224,7 @@ ensure_node_packages() {
 ensure_peers() {
   ensure_packages libnghttp2-dev
   ensure_redis_server
+  ensure_current_servers
   if ! command -v etcd >/dev/null; then
     ensure_packages_quietly etcd-server
     disable_service etcd

@@ -8,6 +8,7 @@
 #include <array>
 #include <nlohmann/json.hpp>
 
+#include "tests/bench/kv/rounds.h"
 #include "tests/bench/kv/setting.h"
 #include "tests/support/directories.h"
 
@@ -85,13 +86,7 @@ std::string measure_compared_loads(Parley& cluster, ComparedBackend& backend,
   return {};
 }
 
-json spread_of_rounds(const std::vector<double>& values) {
-  return {{"median", median(values)},
-          {"min", std::ranges::min(values)},
-          {"max", std::ranges::max(values)}};
-}
-
-/// In Markdown, for docs/operating/backends.md.
+/// In Markdown, for docs/performance/benchmarks.md.
 void print_comparison(const std::vector<ComparedBackend>& all) {
   std::string head = "| Backend |";
   std::string rule = "|---|";
@@ -136,8 +131,8 @@ json measure_backends(const Setting& setting) {
                                 {"clients", load.clients},
                                 {"clients_at", "leader"},
                                 {"pipeline", load.pipeline},
-                                {"per_second", spread_of_rounds(backend.rates[i])},
-                                {"p99_us", spread_of_rounds(backend.p99_us[i])}});
+                                {"per_second", summary(backend.rates[i])},
+                                {"p99_us", summary(backend.p99_us[i])}});
     }
   }
   return result;

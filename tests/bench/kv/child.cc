@@ -50,9 +50,11 @@ void clean_up_on_signals(std::filesystem::path directory) {
   }}.detach();
 }
 
-Child::Child(const std::vector<std::string>& command, const std::filesystem::path& log) {
+Child::Child(const std::vector<std::string>& command, const std::filesystem::path& log,
+             const std::vector<std::string>& environment) {
   const std::lock_guard lock{children_mutex};
-  child_ = support::Child{support::Command{.words = command, .output = log}};
+  child_ =
+      support::Child{support::Command{.words = command, .environment = environment, .output = log}};
   if (child_.running()) children.insert(pid());
 }
 

@@ -22,7 +22,8 @@ class Child {
  public:
   Child() = default;
   /// Output is appended to `log`. A program that is not there ends with status 127.
-  Child(const std::vector<std::string>& command, const std::filesystem::path& log);
+  Child(const std::vector<std::string>& command, const std::filesystem::path& log,
+        const std::vector<std::string>& environment = {});
   ~Child();
   Child(Child&& other) noexcept = default;
   Child& operator=(Child&& other) noexcept = default;

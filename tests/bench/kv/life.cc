@@ -161,6 +161,35 @@ json failover_row(System& system, int trials) {
   return row;
 }
 
+/// The throughput of clients at the other nodes, while the leader is killed and restarted.
+json timeline_row(System& system) {
+  constexpr double killed_at = 1;
+  constexpr double restarted_at = 3;
+  constexpr double sample_seconds = 0.095;
+  if (const auto error = system.start()) return refusal(system, *error);
+  const std::size_t leader = system.leader();
+  json samples = json::array();
+  double sampled_at = 0;
+  std::uint64_t sampled = 0;
+  const auto sample = [&](const Measured& so_far) {
+    const double now = so_far.seconds;
+    if (now < sampled_at + sample_seconds) return false;
+    const auto done = static_cast<double>(so_far.done - std::exchange(sampled, so_far.done));
+    samples.push_back({{"seconds", now}, {"per_second", done / (now - sampled_at)}});
+    if (sampled_at < killed_at && now >= killed_at) system.kill_node(leader);
+    if (sampled_at < restarted_at && now >= restarted_at) system.start_node(leader);
+    sampled_at = now;
+    return false;
+  };
+  const Measured measured =
+      run_load(others(system, leader), {.clients = 16, .duration = Seconds{5}, .until = sample});
+  const double longest = measured.latency.quantile_us(1) / 1e6;
+  fmt::print("{:<22} {} writes succeeded and {} failed; the slowest took {:.2f} s\n", system.name(),
+             measured.done, measured.failed, longest);
+  return {{"system", system.name()},   {"killed_at", killed_at},     {"restarted_at", restarted_at},
+          {"failed", measured.failed}, {"longest_seconds", longest}, {"samples", samples}};
+}
+
 /// Percent of a processor that each node uses while nobody asks anything.
 json idle_row(System& system, Seconds span) {
   if (const auto error = system.start()) return refusal(system, *error);
@@ -250,6 +279,18 @@ json measure_failover(const Setting& setting) {
   if (setting.wants_system("etcd")) {
     const auto etcd = make_etcd_cluster(setting.data / "etcd");
     rows.push_back(failover_row(*etcd, trials));
+  }
+  return rows;
+}
+
+json measure_timeline(const Setting& setting) {
+  fmt::print("\nwrites while the leader is killed and restarted\n");
+  json rows = json::array();
+  for (const std::string& backend : setting.backends()) {
+    Parley system{{.build = setting.build, .backend = backend, .store = setting.store},
+                  setting.data / "life"};
+    rows.push_back(timeline_row(system));
+    system.stop();
   }
   return rows;
 }

@@ -1,40 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/bench/kv/load.h"
 
-#include <arpa/inet.h>
 #include <fcntl.h>
-#include <netinet/in.h>
-#include <netinet/tcp.h>
+#include <poll.h>
 #include <sys/epoll.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
+#include <utility>
 
 #include "core/base/prng.h"
+#include "tests/bench/kv/loopback.h"
 
 namespace parley::bench {
 namespace {
 
 constexpr auto poll_interval = std::chrono::milliseconds{50};
-
-int connect_to(const std::string& address) {
-  const std::size_t colon = address.rfind(':');
-  sockaddr_in to{};
-  to.sin_family = AF_INET;
-  ::inet_pton(AF_INET, address.substr(0, colon).c_str(), &to.sin_addr);
-  to.sin_port = htons(static_cast<std::uint16_t>(std::stoi(address.substr(colon + 1))));
-  const int fd = ::socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-  if (::connect(fd, reinterpret_cast<const sockaddr*>(&to), sizeof(to)) != 0) {
-    ::close(fd);
-    return -1;
-  }
-  const int one = 1;
-  ::setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &one, sizeof(one));
-  ::fcntl(fd, F_SETFL, O_NONBLOCK);
-  return fd;
-}
 
 std::string random_letters(std::size_t size) {
   Prng random{7};
@@ -75,15 +59,17 @@ class Generator {
 
   Measured run() {
     const auto start = Clock::now();
+    now_ = due_ = start;
     measure_from_ = start + std::chrono::duration_cast<Clock::duration>(workload_.warm_up);
     end_ = measure_from_ + std::chrono::duration_cast<Clock::duration>(workload_.duration);
-    for (Client& client : clients_) ask(client);
+    for (Client& client : clients_) resume(client);
     auto next_poll = start;
     const auto linger = std::chrono::duration_cast<Clock::duration>(workload_.linger);
     end_max_ = end_ + linger;
     while (open_ > 0 && now_ < end_ + linger) {
       take_events();
       read_clock();
+      send_due();
       if (ending() && awaited_ == 0) break;
       if (now_ < next_poll) continue;
       next_poll = now_ + poll_interval;
@@ -91,17 +77,19 @@ class Generator {
       if (workload_.until && now_ < end_ && workload_.until(measured_)) end_ = now_;
     }
     measured_.seconds = Seconds{std::min(last_, end_) - measure_from_}.count();
+    if (is_paced()) finish_schedule();
     return std::move(measured_);
   }
 
  private:
   void open(Client& client, std::size_t index, const std::string& address,
             std::unique_ptr<Protocol> (*protocol)()) {
-    client.fd = connect_to(address);
+    client.fd = open_socket(address, SocketEnd::Connect);
     if (client.fd < 0) {
       measured_.error = "cannot connect to " + address + ": " + std::strerror(errno);
       return;
     }
+    ::fcntl(client.fd, F_SETFL, O_NONBLOCK);
     ++open_;
     client.protocol = protocol();
     client.protocol->open(client.output);
@@ -126,17 +114,63 @@ class Generator {
   /// One stalled sync can outlast a short run, which therefore continues until its first success.
   void read_clock() {
     now_ = Clock::now();
+    if (is_paced()) return;
     if (measured_.done == 0 && now_ >= end_) end_ = std::min(now_ + poll_interval, end_max_);
   }
 
+  bool is_paced() const { return workload_.rate > 0; }
+
+  /// Returns the intended time of the next pipeline, and advances the schedule.
+  Clock::time_point take_due() {
+    const Seconds interval{static_cast<double>(workload_.pipeline) / workload_.rate};
+    return std::exchange(due_, due_ + std::chrono::ceil<Clock::duration>(interval));
+  }
+
+  void resume(Client& client) {
+    if (!is_paced()) return ask(client);
+    idle_.push_back(&client);
+  }
+
+  void send_due() {
+    for (; !idle_.empty() && due_ <= now_ && !ending(); idle_.pop_back()) ask(*idle_.back());
+  }
+
+  void finish_schedule() {
+    const auto count = [this](Clock::time_point intended, std::size_t requests) {
+      if (intended < measure_from_) return;
+      measured_.unanswered += requests;
+      record_latency(intended, requests);
+    };
+    for (const Client& client : clients_) count(client.asked_at, client.awaited);
+    while (due_ < std::min(end_, now_)) count(take_due(), workload_.pipeline);
+    measured_.seconds = Seconds{std::max(last_, end_) - measure_from_}.count();
+  }
+
+  void record_latency(Clock::time_point since, std::uint64_t requests) {
+    const auto took = std::chrono::nanoseconds{now_ - since}.count();
+    measured_.latency.add(static_cast<std::uint64_t>(took), requests);
+  }
+
+  /// Returns whether an event arrives before the next request is due. The timeout of epoll_wait
+  /// is too coarse for that.
+  bool has_event_before_due() const {
+    const auto left = std::clamp<std::chrono::nanoseconds>(due_ - Clock::now(), {}, poll_interval);
+    const timespec timeout{0, left.count()};
+    pollfd events{epoll_, POLLIN, 0};
+    return left.count() == 0 || ::ppoll(&events, 1, &timeout, nullptr) > 0;
+  }
+
   bool ending() const {
-    return now_ >= end_ || (workload_.in_order && next_key_ >= workload_.keys) ||
+    return (is_paced() ? due_ : now_) >= end_ ||
+           (workload_.in_order && next_key_ >= workload_.keys) ||
            (workload_.requests > 0 && sent_ >= workload_.requests);
   }
 
   void take_events() {
     epoll_event events[256];
-    const int wait_ms = static_cast<int>(poll_interval.count());
+    const bool can_send = !idle_.empty() && !ending();
+    if (can_send && !has_event_before_due()) return;
+    const int wait_ms = can_send ? 0 : static_cast<int>(poll_interval.count());
     const int count = ::epoll_wait(epoll_, events, std::size(events), wait_ms);
     read_clock();
     for (int i = 0; i < count; ++i) {
@@ -148,7 +182,7 @@ class Generator {
 
   void ask(Client& client) {
     if (client.fd < 0 || ending()) return;
-    client.asked_at = Clock::now();
+    client.asked_at = is_paced() ? take_due() : Clock::now();
     for (std::size_t i = 0; i < workload_.pipeline; ++i) {
       if (workload_.in_order && next_key_ >= workload_.keys) break;
       const std::uint64_t number = workload_.in_order ? next_key_++ : random_.below(workload_.keys);
@@ -158,6 +192,7 @@ class Generator {
       ++awaited_;
       ++sent_;
     }
+    client.protocol->end_pipeline(client.output);
     write(client);
   }
 
@@ -172,11 +207,8 @@ class Generator {
       return lose(client, "the server does not speak the protocol");
     }
     settle(client, outcomes);
-    if (client.awaited == 0) {
-      ask(client);
-    } else {
-      write(client);
-    }
+    if (client.awaited == 0 && outcomes.done > 0) resume(client);
+    write(client);
   }
 
   void settle(Client& client, const Outcomes& outcomes) {
@@ -184,15 +216,15 @@ class Generator {
     client.awaited -= outcomes.done;
     awaited_ -= outcomes.done;
     if (outcomes.failed > 0) measured_.error = client.protocol->error();
-    if (now_ < measure_from_ || now_ > end_) return;
+    const Clock::time_point at = is_paced() ? client.asked_at : now_;
+    if (at < measure_from_ || at > end_) return;
     last_ = now_;
     measured_.failed += outcomes.failed;
     const std::uint64_t succeeded = outcomes.done - outcomes.failed;
     if (succeeded == 0) return;
     if (measured_.done == 0) measured_.first_at = now_;
     measured_.done += succeeded;
-    const auto took = std::chrono::nanoseconds{now_ - client.asked_at}.count();
-    measured_.latency.add(static_cast<std::uint64_t>(took), succeeded);
+    record_latency(client.asked_at, succeeded);
   }
 
   void lose(Client& client, const char* why) {
@@ -220,6 +252,8 @@ class Generator {
   const std::string& pool_ = value_pool();
   int epoll_ = -1;
   std::vector<Client> clients_;
+  std::vector<Client*> idle_;  ///< Only at a fixed rate, as is the next one.
+  Clock::time_point due_;
   std::size_t open_ = 0;
   std::size_t awaited_ = 0;
   std::uint64_t next_key_ = 0;

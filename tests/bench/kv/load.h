@@ -2,7 +2,8 @@
 //
 // A closed loop: so many clients, each with a connection of its own, each sending
 // its next request when all it had sent is answered. One thread, so the generator
-// takes the same share of the machine from every system.
+// takes the same share of the machine from every system. With a fixed rate, requests
+// follow a schedule instead, and a request that finds no idle client waits for one.
 #pragma once
 
 #include <chrono>
@@ -23,6 +24,8 @@ constexpr std::size_t value_size = 100;
 struct Measured {
   std::uint64_t done = 0;  ///< After the warm-up; failed ones are not among them.
   std::uint64_t failed = 0;
+  /// At a fixed rate: requests without a reply at the end. `latency` has their age.
+  std::uint64_t unanswered = 0;
   double seconds = 0;
   Histogram latency{};
   std::string error{};           ///< Why some failed, or why the run could not go on.
@@ -43,6 +46,9 @@ struct Workload {
   std::function<bool(const Measured&)> until{};
   std::uint64_t requests = 0;  ///< The run ends when so many have been answered. 0: no limit.
   std::uint64_t seed = 1;      ///< Of the keys that are drawn.
+  /// Requests per second, or 0 for a closed loop. Latency then counts from the intended send time,
+  /// so a stall also counts for the requests that it kept from being sent.
+  double rate = 0;
 };
 
 /// "127.0.0.1:port"s, used by the clients in turn, and what is spoken there.

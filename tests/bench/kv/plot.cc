@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Throughput and latency against the number of clients.
+// The plots of the parts that have one.
 #include <fmt/format.h>
 
 #include <nlohmann/json.hpp>
@@ -26,14 +26,54 @@ ChartPanel panel_of(const json& rows, const char* title, const char* unit, const
   return panel;
 }
 
+std::string hardware_text(const json& machine) {
+  return fmt::format("{}, {} threads, {}", machine.at("processor").get<std::string>(),
+                     machine.at("threads").get<int>(),
+                     machine.at("file_system").get<std::string>());
+}
+
 }  // namespace
+
+std::string plot_latency(const json& latency, const json& machine) {
+  const auto panel_for = [&](const char* title, const char* figure) {
+    ChartPanel panel{
+        .title = title, .unit = "ms", .below = "thousand writes per second", .is_linear = true};
+    for (const json& row : latency.at("rows")) {
+      const json& value = row.at(figure);
+      panel.lines[row.at("system")].push_back(
+          {row.at("per_second").at("median").get<double>() / 1'000, value.at("median"),
+           value.at("min"), value.at("max")});
+    }
+    return panel;
+  };
+  return draw_chart("Durable writes at fixed rates. Latency counts from the intended send time.",
+                    {panel_for("median latency", "p50_ms"), panel_for("p99 latency", "p99_ms")},
+                    hardware_text(machine) + ". Whiskers span the rounds.");
+}
+
+std::string plot_timeline(const json& timeline, const json& machine) {
+  ChartPanel panel{.title = "writes",
+                   .unit = "per second",
+                   .below = "seconds",
+                   .is_linear = true,
+                   .is_timeline = true};
+  for (const json& row : timeline) {
+    if (!row.contains("samples")) continue;
+    panel.events["the leader is killed"] = row.at("killed_at");
+    panel.events["it restarts"] = row.at("restarted_at");
+    for (const json& sample : row.at("samples")) {
+      const double rate = sample.at("per_second");
+      panel.lines[row.at("system")].push_back({sample.at("seconds"), rate, rate, rate});
+    }
+  }
+  return draw_chart("A failover, as 16 clients of the other two nodes see it", {panel},
+                    hardware_text(machine));
+}
 
 std::string plot_throughput(const json& throughput, const json& machine) {
   const json& rows = throughput.at("rows");
-  const std::string caption =
-      fmt::format("{}, {} threads, {}; clients at the leader, {}-byte values, fsync on",
-                  machine.at("processor").get<std::string>(), machine.at("threads").get<int>(),
-                  machine.at("file_system").get<std::string>(), value_size);
+  const std::string caption = fmt::format("{}; clients at the leader, {}-byte values, fsync on",
+                                          hardware_text(machine), value_size);
   return draw_chart(caption,
                     {panel_of(rows, "durable puts", "per second", "put", "per_second"),
                      panel_of(rows, "linearizable gets", "per second", "get", "per_second"),

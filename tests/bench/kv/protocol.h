@@ -31,6 +31,8 @@ class Protocol {
   /// Effect: appends one request. The value is ignored by a get.
   virtual void request(Operation operation, std::string_view key, std::string_view value,
                        std::string& out) = 0;
+  /// Appends what follows the requests that a client sends at once.
+  virtual void end_pipeline(std::string& /*out*/) {}
   /// Takes what was received; appends what the protocol itself has to say back.
   /// False when the peer does not speak the protocol.
   virtual bool receive(std::string_view bytes, std::string& out, Outcomes& outcomes) = 0;
@@ -43,6 +45,8 @@ class Protocol {
 
 /// Redis' protocol, version 2.
 std::unique_ptr<Protocol> make_resp();
+/// The same protocol. A write counts only once the server and one replica have synced it.
+std::unique_ptr<Protocol> make_resp_with_waits();
 /// The same protocol, with PARLEY.CALL of the methods `set` and `get` of "store".
 std::unique_ptr<Protocol> make_resp_calls();
 /// etcd's gRPC over HTTP/2: Put, and Range of one key, which is linearizable.

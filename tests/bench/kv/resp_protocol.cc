@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <charconv>
 #include <optional>
+#include <utility>
 
 #include "core/base/prng.h"
 #include "tests/bench/kv/protocol.h"
@@ -101,7 +102,56 @@ class Resp final : public Protocol {
   std::string input_;
 };
 
+/// WAIT makes the primary ask its replicas for their offsets. Without it, WAITAOF would wait for
+/// the acknowledgment that a replica sends once per second.
+class RespWithWaits final : public Protocol {
+ public:
+  void open(std::string& /*out*/) override {}
+
+  void request(Operation operation, std::string_view key, std::string_view value,
+               std::string& out) override {
+    plain_.request(operation, key, value, out);
+    if (operation != Operation::Get) ++writes_;
+  }
+
+  void end_pipeline(std::string& out) override {
+    if (writes_ == 0) return;
+    append_request({"WAIT", "1", "0"}, out);
+    append_request({"WAITAOF", "1", "1", "0"}, out);
+  }
+
+  bool receive(std::string_view bytes, std::string& out, Outcomes& outcomes) override {
+    if (writes_ == 0) {
+      const bool understood = plain_.receive(bytes, out, outcomes);
+      error_ = plain_.error();
+      return understood;
+    }
+    // Each write and WAIT reply with one line. WAITAOF replies with an array of two counts.
+    for (const char byte : bytes) {
+      line_ += byte;
+      if (byte != '\n') continue;
+      if (line_.front() == '-' || (lines_ >= writes_ && line_ == ":0\r\n")) return false;
+      ++lines_;
+      line_.clear();
+    }
+    if (lines_ < writes_ + 4) return true;
+    lines_ = 0;
+    outcomes.done += std::exchange(writes_, 0);
+    return true;
+  }
+
+ private:
+  Resp plain_{false};
+  std::uint64_t writes_ = 0;  ///< In the pipeline that awaits its replies.
+  std::uint64_t lines_ = 0;
+  std::string line_;
+};
+
 }  // namespace
+
+std::unique_ptr<Protocol> make_resp_with_waits() {
+  return std::make_unique<RespWithWaits>();
+}
 
 std::unique_ptr<Protocol> make_resp() {
   return std::make_unique<Resp>(false);

@@ -8,13 +8,16 @@
 #include <cstdio>
 #include <fstream>
 
+#include "tests/bench/kv/loopback.h"
 #include "tests/e2e/process.h"
+#include "tests/support/directories.h"
 
 namespace parley::bench {
 namespace {
 
 constexpr std::size_t replicas = 3;
 constexpr auto start_time_max = std::chrono::seconds{20};
+constexpr const char* this_program = "/proc/self/exe";
 constexpr int retry_interval_ms = 20;
 
 std::string output_of(const std::string& command) {
@@ -61,15 +64,27 @@ bool answers(const Target& target, Seconds patience) {
 }  // namespace
 
 System::System(std::string name, MakeProtocol protocol, std::size_t nodes,
-               std::filesystem::path directory)
-    : name_(std::move(name)), directory_(std::move(directory)), protocol_(protocol) {
+               std::filesystem::path directory, Profile profile)
+    : name_(std::move(name)),
+      directory_(std::move(directory)),
+      protocol_(protocol),
+      profile_(profile) {
   for (std::size_t i = 0; i < nodes; ++i) addresses_.push_back(e2e::free_address());
   children_.resize(nodes);
+}
+
+std::string System::route_to(const std::string& listener) {
+  if (profile_.delay.count() == 0) return listener;
+  std::string address = e2e::free_address();
+  relay_commands_.push_back(
+      {this_program, "relay", address, listener, std::to_string(profile_.delay.count())});
+  return address;
 }
 
 std::optional<std::string> System::start() {
   std::filesystem::create_directories(directory_);
   if (auto error = prepare()) return error;
+  for (const auto& relay : relay_commands_) relays_.emplace_back(relay, directory_ / "relays.log");
   for (std::size_t i = 0; i < nodes(); ++i) start_node(i);
   const auto limit = Clock::now() + start_time_max;
   for (std::size_t i = 0; i < nodes();) {
@@ -86,7 +101,13 @@ std::optional<std::string> System::start() {
 }
 
 void System::start_node(std::size_t node) {
-  children_[node] = Child{command(node), directory_ / ("node" + std::to_string(node) + ".log")};
+  std::vector<std::string> environment;
+  if (profile_.sync.count() > 0) {
+    environment.push_back("LD_PRELOAD=" + build_root() + "/bench/libslow_sync.so");
+    environment.push_back("PARLEY_BENCH_SYNC_US=" + std::to_string(profile_.sync.count()));
+  }
+  children_[node] =
+      Child{command(node), directory_ / ("node" + std::to_string(node) + ".log"), environment};
 }
 
 std::size_t System::node_at(const std::string& address) const {
@@ -95,6 +116,7 @@ std::size_t System::node_at(const std::string& address) const {
 
 void System::stop() {
   for (Child& child : children_) child.kill();
+  relays_.clear();
   std::error_code ignored;
   std::filesystem::remove_all(directory_, ignored);
 }
@@ -111,7 +133,7 @@ std::string System::last_words() const {
 
 Parley::Parley(const ParleyOptions& options, const std::filesystem::path& directory)
     : System("parley " + options.backend, options.tables.empty() ? make_resp : make_resp_calls,
-             options.has_gateway ? 5 : replicas, directory),
+             options.has_gateway ? 5 : replicas, directory, options.profile),
       has_gateway_(options.has_gateway),
       program_((options.build / "bin" / "parley").string()) {
   toml_ = fmt::format("schema = 1\n\n[deployment]\nname = \"kv\"\ndata_dir = \"{}\"\n",
@@ -119,9 +141,12 @@ Parley::Parley(const ParleyOptions& options, const std::filesystem::path& direct
   toml_ += "\n[principals]\n";
   for (std::size_t i = 0; i < nodes(); ++i) {
     metrics_.push_back(e2e::free_address());
-    const std::string port = has_port(i) ? ", resp = \"" + addresses_[i] + '"' : "";
-    toml_ += fmt::format("r{} = {{ address = \"{}\", metrics = \"{}\"{} }}\n", i + 1,
-                         e2e::free_address(), metrics_[i], port);
+    std::string port = has_port(i) ? ", resp = \"" + addresses_[i] + '"' : "";
+    const std::string listener = e2e::free_address();
+    const std::string address = route_to(listener);
+    if (address != listener) port += ", listen = \"" + listener + '"';
+    toml_ += fmt::format("r{} = {{ address = \"{}\", metrics = \"{}\"{} }}\n", i + 1, address,
+                         metrics_[i], port);
   }
   toml_ += has_gateway_ ? "\n[groups]\nreplicas = [\"r2\", \"r3\", \"r4\", \"r5\"]\n"
                           "\n[[non_repudiation]]\nfrom = \"*\"\nmechanism = \"ed25519\"\n"
@@ -274,47 +299,90 @@ class EtcdCluster final : public System {
 
 // --- Redis ---
 
-class Redis final : public System {
+/// A system whose first node always leads, and is the only one that serves clients.
+class FixedLeader : public System {
  public:
-  explicit Redis(const std::filesystem::path& directory)
-      : System("redis", make_resp, 1, directory) {}
-
-  std::string configuration() const override { return joined(command(0)) + '\n'; }
-  std::string version() const override { return first_line(output_of("redis-server --version")); }
-  std::filesystem::path node_directory(std::size_t /*node*/) const override {
-    return directory_ / "redis";
+  std::string configuration() const override {
+    std::string text;
+    for (std::size_t i = 0; i < nodes(); ++i) text += joined(command(i)) + '\n';
+    return text;
+  }
+  std::filesystem::path node_directory(std::size_t node) const override {
+    return directory_ / std::to_string(node);
   }
   std::size_t leader() override { return 0; }
-  /// A child process rewrites the append-only file.
+
+ protected:
+  using System::System;
+
+ private:
+  bool has_port(std::size_t node) const override { return node == 0; }
+  std::optional<std::string> prepare() override {
+    for (std::size_t i = 0; i < nodes(); ++i)
+      std::filesystem::create_directories(node_directory(i));
+    return std::nullopt;
+  }
+};
+
+class Redis final : public FixedLeader {
+ public:
+  Redis(const std::filesystem::path& directory, const RedisOptions& options)
+      : FixedLeader("redis", options.is_replicated ? make_resp_with_waits : make_resp,
+                    options.is_replicated ? replicas : 1, directory, options.profile),
+        program_(options.program),
+        primary_(options.is_replicated ? route_to(addresses_[0]) : "") {}
+
+  std::string version() const override { return first_line(output_of(program_ + " --version")); }
+  /// A child process rewrites the append-only file, and a replica first copies the data.
   void await_background_work() const override {
-    const std::string port = addresses_[0].substr(addresses_[0].rfind(':') + 1);
-    const std::string ask = "redis-cli -p " + port + " info persistence";
-    while (output_of(ask).find("aof_rewrite_in_progress:1") != std::string::npos) {
+    const auto limit = Clock::now() + std::chrono::minutes{2};
+    while (std::ranges::any_of(addresses_, is_busy) && Clock::now() < limit) {
       ::poll(nullptr, 0, retry_interval_ms);
     }
   }
 
  private:
+  static bool is_busy(const std::string& address) {
+    const std::string info = e2e::throw_bytes(address, "INFO\r\nQUIT\r\n");
+    return info.find("aof_rewrite_in_progress:1") != std::string::npos ||
+           info.find("master_link_status:down") != std::string::npos;
+  }
+
   std::vector<std::string> command(std::size_t node) const override {
-    const std::string& address = addresses_[node];
-    return {"redis-server",
-            "--bind",
-            "127.0.0.1",
-            "--port",
-            address.substr(address.rfind(':') + 1),
-            "--dir",
-            node_directory(node).string(),
-            "--appendonly",
-            "yes",
-            "--appendfsync",
-            "always",
-            "--save",
-            ""};
+    const std::pair<const char*, std::string> options[] = {{"--bind", "127.0.0.1"},
+                                                           {"--port", port_of(addresses_[node])},
+                                                           {"--dir", node_directory(node).string()},
+                                                           {"--appendonly", "yes"},
+                                                           {"--appendfsync", "always"},
+                                                           {"--save", ""},
+                                                           {"--repl-diskless-sync-delay", "0"}};
+    std::vector<std::string> words{program_};
+    for (const auto& [name, value] : options) words.insert(words.end(), {name, value});
+    if (node > 0) words.insert(words.end(), {"--replicaof", "127.0.0.1", port_of(primary_)});
+    return words;
   }
-  std::optional<std::string> prepare() override {
-    std::filesystem::create_directories(node_directory(0));
-    return std::nullopt;
+
+  std::string program_;
+  std::string primary_;
+};
+
+class Floor final : public FixedLeader {
+ public:
+  Floor(const std::filesystem::path& directory, Profile profile)
+      : FixedLeader("floor", make_resp, replicas, directory, profile),
+        followers_{route_to(addresses_[1]), route_to(addresses_[2])} {}
+
+  std::string version() const override { return "tests/bench/kv/floor.cc"; }
+
+ private:
+  std::vector<std::string> command(std::size_t node) const override {
+    std::vector<std::string> words{this_program, "floor", node_directory(node) / "log",
+                                   addresses_[node]};
+    if (node == 0) words.insert(words.end(), followers_.begin(), followers_.end());
+    return words;
   }
+
+  std::vector<std::string> followers_;
 };
 
 }  // namespace
@@ -323,8 +391,13 @@ std::unique_ptr<System> make_etcd_cluster(const std::filesystem::path& directory
   return std::make_unique<EtcdCluster>(directory);
 }
 
-std::unique_ptr<System> make_redis(const std::filesystem::path& directory) {
-  return std::make_unique<Redis>(directory);
+std::unique_ptr<System> make_redis(const std::filesystem::path& directory,
+                                   const RedisOptions& options) {
+  return std::make_unique<Redis>(directory, options);
+}
+
+std::unique_ptr<System> make_floor(const std::filesystem::path& directory, Profile profile) {
+  return std::make_unique<Floor>(directory, profile);
 }
 
 }  // namespace parley::bench

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What is measured: Parley with one of its backends, etcd and Redis, each as real
-// processes on loopback with their data in a folder of one file system.
+// What is measured: Parley with one of its backends, etcd, Redis, Valkey and the floor, each as
+// real processes on loopback with their data in a folder of one file system.
 #pragma once
 
 #include <memory>
@@ -11,6 +11,14 @@
 #include "tests/bench/kv/load.h"
 
 namespace parley::bench {
+
+/// Slower hardware than this machine has. Zero leaves a value as it is.
+struct Profile {
+  std::chrono::microseconds sync{};   ///< The least time of a sync.
+  std::chrono::microseconds delay{};  ///< Between two nodes, in each direction.
+
+  bool is_set() const { return sync.count() > 0 || delay.count() > 0; }
+};
 
 /// Nodes are counted from 0. Not for concurrent use.
 class System {
@@ -48,7 +56,10 @@ class System {
  protected:
   using MakeProtocol = std::unique_ptr<Protocol> (*)();
   System(std::string name, MakeProtocol protocol, std::size_t nodes,
-         std::filesystem::path directory);
+         std::filesystem::path directory, Profile profile = {});
+
+  /// The address at which other nodes reach `listener`: that of a relay, if there is a delay.
+  std::string route_to(const std::string& listener);
 
   virtual std::vector<std::string> command(std::size_t node) const = 0;
   virtual bool has_port(std::size_t /*node*/) const { return true; }
@@ -63,6 +74,9 @@ class System {
   std::string last_words() const;
 
   MakeProtocol protocol_;
+  Profile profile_;
+  std::vector<std::vector<std::string>> relay_commands_;
+  std::vector<Child> relays_;
   std::vector<Child> children_;
 };
 
@@ -82,6 +96,7 @@ struct ParleyOptions {
   std::filesystem::path plugin_directory{};  ///< Of plugins beside those of the build.
   std::string resp_keys{};                   ///< Further lines of [resp].
   std::string backend_source{};              ///< A .mommie file. `backend` is then only a label.
+  Profile profile{};
 };
 
 class Parley final : public System {
@@ -113,8 +128,18 @@ class Parley final : public System {
   std::string toml_;
 };
 
+struct RedisOptions {
+  std::string program = "redis-server";  ///< Of Redis or Valkey.
+  /// Adds two replicas, and makes clients wait until one of them has synced a write.
+  bool is_replicated = false;
+  Profile profile{};
+};
+
 std::unique_ptr<System> make_etcd_cluster(const std::filesystem::path& directory);
-std::unique_ptr<System> make_redis(const std::filesystem::path& directory);
+std::unique_ptr<System> make_redis(const std::filesystem::path& directory,
+                                   const RedisOptions& options = {});
+/// It serves only puts.
+std::unique_ptr<System> make_floor(const std::filesystem::path& directory, Profile profile);
 
 /// The backends of a build that serve a key-value store.
 std::vector<std::string> backends(const std::filesystem::path& build);

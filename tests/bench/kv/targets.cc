@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The store's speed targets: three nodes of multi_paxos against one durable redis-server, and
-// against themselves with more keys, a snapshot, a slow disk or a compiled backend. The two sides
+// against themselves with more keys, a slow disk or a compiled backend. The two sides
 // of a ratio run right after each other, in an order that alternates from round to round. The
 // report is one Markdown table. A missed target does not change the exit status.
 #include <fmt/core.h>
@@ -12,6 +12,7 @@
 #include <deque>
 #include <nlohmann/json.hpp>
 
+#include "tests/bench/kv/rounds.h"
 #include "tests/bench/kv/setting.h"
 #include "tests/bench/kv/system_calls.h"
 
@@ -45,18 +46,6 @@ struct Side {
   System& system;
   Target target;
 };
-
-/// 100000 as "100,000".
-std::string grouped(std::uint64_t number) {
-  std::string text = std::to_string(number);
-  for (std::size_t at = text.size(); at > 3; at -= 3) text.insert(at - 3, 1, ',');
-  return text;
-}
-
-std::string figure(double value) {
-  if (value >= 100) return grouped(static_cast<std::uint64_t>(std::llround(value)));
-  return fmt::format("{:.2f}", value);
-}
 
 /// So many SETs of random keys, however long they take.
 Workload counted(std::uint64_t keys, std::uint64_t requests, std::size_t pipeline) {
@@ -92,8 +81,6 @@ class Run {
   void compare(Row row, const std::function<double()>& own, const std::function<double()>& other);
   void compare_rates(Row row, const Side& own, const Side& other, const Workload& workload);
   void count_system_calls(const Side& parley, const Side& redis, const Workload& workload);
-  void snapshot_latency(const Side& side, std::uint64_t keys);
-  std::vector<Histogram> run_until_snapshot_ends(const Side& side, const Workload& slice);
 
   const Setting& setting_;
   std::vector<std::unique_ptr<System>> systems_;
@@ -261,53 +248,6 @@ void Run::growth() {
        {0.8}},
       [&] { return load(*large, counted(keys, keys, pipelined)).rate(); },
       [&] { return load(*small, counted(fewer, keys / 2, pipelined)).rate(); });
-  small->system.stop();
-  snapshot_latency(*large, keys);
-}
-
-/// The latencies of each slice, up to the one after that in which the leader completes a snapshot.
-std::vector<Histogram> Run::run_until_snapshot_ends(const Side& side, const Workload& slice) {
-  const auto& parley = dynamic_cast<const Parley&>(side.system);
-  const auto completed = [&, leader = parley.node_at(side.target.addresses.front())] {
-    return parley.metric(leader, "parley_multi_paxos_compacted_total{instance=\"kv\"}");
-  };
-  std::vector<Histogram> slices;
-  const double before = completed();
-  for (bool ended = false; slices.size() * slice.requests < 8 * slice.keys + 100'000;) {
-    slices.push_back(load(side, slice).latency);
-    if (std::exchange(ended, completed() > before)) return slices;
-  }
-  errors_.emplace_back("the leader completed no snapshot");
-  return slices;
-}
-
-/// A snapshot is written about twice as fast as the log grows. So it is certainly in progress
-/// during the last writes before its end, a quarter as many as there are keys.
-void Run::snapshot_latency(const Side& side, std::uint64_t keys) {
-  constexpr std::size_t slices_per_quarter = 8;
-  const std::uint64_t slice_size = keys / 4 / slices_per_quarter;
-  const std::optional<Side> postponed =
-      start_parley({.backend_keys = "snapshot_after = \"64GiB\""});
-  if (!postponed) return;
-  fmt::print(stderr, "targets: latency during a snapshot\n");
-  fill(*postponed, keys);
-  const Workload slice = counted(keys, slice_size, 1);
-  static_cast<void>(run_until_snapshot_ends(side, counted(keys, slice_size, pipelined)));
-  // Pipelines get through the time before the next snapshot faster.
-  static_cast<void>(load(side, counted(keys, keys / 2, pipelined)));
-  const std::vector<Histogram> slices = run_until_snapshot_ends(side, slice);
-  Histogram during;
-  Histogram without;
-  for (std::size_t i = 0; i < std::min(slices.size(), slices_per_quarter); ++i) {
-    during.merge(slices[slices.size() - 1 - i]);
-    without.merge(load(*postponed, slice).latency);
-  }
-  rows_.push_back({"p99.9 of SET during a snapshot, 64 clients, " + grouped(keys) + " keys",
-                   "ms",
-                   "No snapshot",
-                   {.ratio_max = 3},
-                   {during.quantile_us(0.999) / 1'000},
-                   {without.quantile_us(0.999) / 1'000}});
 }
 
 void Run::compiled_backend() {
@@ -325,14 +265,21 @@ void Run::compiled_backend() {
 }
 
 void Run::slow_disk() {
-  constexpr double sync_ms = 5;
+  constexpr double sync_ms = 20;
   const std::optional<Side> slow = start_parley(
       {.store = "faulty", .store_keys = fmt::format("sync_delay = \"{}ms\"", sync_ms)});
   if (!slow) return;
-  compare(
-      {"One SET where every sync takes 5 ms", "ms", "One sync", {.ratio_max = 1.35}},
-      [&] { return load(*slow, timed(Operation::Put, 1, 10'000)).latency.mean_us() / 1'000; },
-      [&] { return sync_ms; });
+  const std::pair<std::size_t, double> bounds[] = {{1, 1.1}, {32, 1.6}};
+  for (const auto& [clients, syncs_max] : bounds) {
+    const Workload workload = timed(Operation::Put, clients, 10'000);
+    compare(
+        {fmt::format("Median SET with 20 ms syncs, {} in flight", clients),
+         "ms",
+         "One sync",
+         {.ratio_max = syncs_max}},
+        [&] { return load(*slow, workload).latency.quantile_us(0.5) / 1'000; },
+        [&] { return sync_ms; });
+  }
 }
 
 /// The target in words, and whether the medians meet it.
@@ -359,7 +306,7 @@ json Run::report() const {
     const auto [least, most] = std::minmax_element(ratios.begin(), ratios.end());
     const auto [target, met] = verdict(row.bound, median(row.own), median(ratios));
     fmt::print("| {} | {} | {} | {} | {} | {:.2f} | {:.2f} | {:.2f} | {} | {} |\n", row.workload,
-               row.unit, figure(median(row.own)), row.baseline, figure(median(row.other)),
+               row.unit, figure_text(median(row.own)), row.baseline, figure_text(median(row.other)),
                median(ratios), *least, *most, target,
                target.empty() ? ""
                : met          ? "yes"

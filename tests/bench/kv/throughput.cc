@@ -9,6 +9,7 @@
 #include <map>
 #include <nlohmann/json.hpp>
 
+#include "tests/bench/kv/rounds.h"
 #include "tests/bench/kv/setting.h"
 
 namespace parley::bench {
@@ -119,11 +120,6 @@ void measure(Measurement& measurement, const Setting& setting) {
   system.stop();
 }
 
-json summary(const std::vector<double>& values) {
-  const auto [least, most] = std::minmax_element(values.begin(), values.end());
-  return {{"median", median(values)}, {"min", *least}, {"max", *most}, {"rounds", values}};
-}
-
 json fields_of(const Point& point) {
   return {{"clients_at", point.spread ? "all nodes" : "leader"},
           {"operation", word_of(point.operation)},
@@ -159,14 +155,6 @@ json rows_of(const Measurement& measurement) {
     print_row(measurement, point, row);
   }
   return rows;
-}
-
-std::vector<double> quotients(const std::vector<double>& of, const std::vector<double>& by) {
-  std::vector<double> out;
-  for (std::size_t i = 0; i < of.size() && i < by.size(); ++i) {
-    out.push_back(by[i] > 0 ? of[i] / by[i] : 0);
-  }
-  return out;
 }
 
 /// Parley's rows over those of another system at the same point; a spread of

@@ -1,0 +1,268 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Parley beside the systems that a user would choose instead: the peak throughput of four
+// workloads, and the latency of writes at fixed rates. All systems run side by side and take turns
+// under each load. Every other round reverses their order, which cancels a steady drift.
+#include <array>
+#include <map>
+#include <span>
+
+#include "tests/bench/kv/rounds.h"
+#include "tests/bench/kv/setting.h"
+#include "tests/support/directories.h"
+
+namespace parley::bench::peers {
+namespace {
+
+using nlohmann::json;
+
+struct Column {
+  const char* heading;
+  Operation operation;
+  std::size_t clients;
+  std::size_t pipeline = 1;
+};
+constexpr std::array columns{Column{"SET, 1 client", Operation::Put, 1},
+                             Column{"SET, 64 clients", Operation::Put, 64},
+                             Column{"SET, 64 x 16 pipelined", Operation::Put, 64, 16},
+                             Column{"GET, 64 clients", Operation::Get, 64}};
+constexpr std::array shares_of_peak{0.1, 0.3, 0.5, 0.7, 0.9};
+constexpr std::size_t paced_clients = 64;
+
+/// Each figure has one value for each round.
+using Figures = std::map<std::string, std::vector<double>>;
+
+struct Peer {
+  std::string name;
+  std::unique_ptr<System> system;
+  bool reads = true;
+  bool pipelines = true;
+  Target target{};
+  std::map<std::size_t, Figures> points{};
+  std::string error{};
+
+  std::vector<double> values(std::size_t point, const char* figure) const {
+    return points.contains(point) ? points.at(point).at(figure) : std::vector<double>{};
+  }
+  double cpu_seconds() const {
+    double sum = 0;
+    for (std::size_t i = 0; i < system->nodes(); ++i) sum += processor_seconds(system->pid(i));
+    return sum;
+  }
+};
+
+/// The running systems. The first one is Parley.
+class Comparison {
+ public:
+  explicit Comparison(const Setting& setting) : setting_(setting) {
+    add_parley("Parley", setting.build);
+    if (!setting.previous.empty()) add_parley("Previous build", setting.previous);
+    add_replicated("Redis with two replicas", "redis");
+    add_replicated("Valkey with two replicas", "valkey");
+    if (setting.wants_system("etcd")) add_etcd();
+    if (setting.wants_system("redis")) {
+      RedisOptions options{.profile = setting.profile};
+      if (std::filesystem::exists(server("redis"))) options.program = server("redis");
+      add({"Redis alone", make_redis(folder(), options)});
+    }
+    if (setting.wants_system("floor")) {
+      add({.name = "Floor", .system = make_floor(folder(), setting.profile), .reads = false});
+    }
+  }
+  ~Comparison() {
+    for (const Peer& peer : peers_) peer.system->stop();
+  }
+  Comparison(const Comparison&) = delete;
+  Comparison& operator=(const Comparison&) = delete;
+
+  const std::vector<Peer>& peers() const { return peers_; }
+
+  /// Measures each point of each peer once per round. `load_of` may leave a point out.
+  void alternate(std::size_t points,
+                 const std::function<std::optional<Workload>(const Peer&, std::size_t)>& load_of) {
+    for (int round = 0; round < setting_.rounds; ++round) {
+      fmt::print(stderr, "round {} of {}\n", round + 1, setting_.rounds);
+      for (std::size_t point = 0; point < points; ++point) {
+        for (std::size_t i = 0; i < peers_.size(); ++i) {
+          Peer& peer = peers_[round % 2 == 0 ? i : peers_.size() - 1 - i];
+          if (!peer.error.empty()) continue;
+          if (const auto workload = load_of(peer, point)) measure(peer, point, *workload);
+        }
+      }
+    }
+  }
+
+  /// Prints what is missing, and returns all results. `labels` names the points.
+  json report(const std::vector<std::string>& labels) const {
+    json out{{"systems", json::array()}, {"rows", json::array()}, {"skipped", skipped_}};
+    for (const std::string& what : skipped_) fmt::print("skipped: {}\n", what);
+    for (const Peer& peer : peers_) {
+      out["systems"].push_back({{"name", peer.name},
+                                {"version", peer.system->version()},
+                                {"configuration", peer.system->configuration()}});
+      if (!peer.error.empty()) {
+        fmt::print("not measured: {}: {}\n", peer.name, peer.error);
+        out["not_measured"][peer.name] = peer.error;
+      }
+      for (const auto& [point, figures] : peer.points) {
+        json row{{"system", peer.name}, {"workload", labels[point]}};
+        for (const auto& [name, values] : figures) row[name] = summary(values);
+        out["rows"].push_back(row);
+      }
+    }
+    return out;
+  }
+
+ private:
+  static std::string server(const char* product) {
+    return fmt::format("{0}/current_servers/{1}/bin/{1}-server", build_root(), product);
+  }
+  std::filesystem::path folder() const {
+    return setting_.data / fmt::format("peer{}", peers_.size());
+  }
+
+  void add_parley(const char* name, const std::filesystem::path& build) {
+    const ParleyOptions options{
+        .build = build, .store = setting_.store, .profile = setting_.profile};
+    add({name, std::make_unique<Parley>(options, folder())});
+  }
+
+  void add_replicated(const char* name, const char* product) {
+    if (!setting_.wants_system(fmt::format("{}_replicated", product))) return;
+    if (std::filesystem::exists(server(product))) {
+      return add({name, make_redis(folder(), {server(product), true, setting_.profile})});
+    }
+    skipped_.push_back(fmt::format("{}: ./dev needs micromamba to install it", name));
+  }
+
+  void add_etcd() {
+    if (!setting_.profile.is_set()) {
+      return add({.name = "etcd", .system = make_etcd_cluster(folder()), .pipelines = false});
+    }
+    skipped_.emplace_back("etcd: a profile cannot slow its syncs, which bypass the C library");
+  }
+
+  void add(Peer added) {
+    Peer& peer = peers_.emplace_back(std::move(added));
+    peer.error = peer.system->start().value_or("");
+    if (!peer.error.empty()) return;
+    peer.target = peer.system->at(peer.system->leader());
+    peer.error = run_load(peer.target, {.clients = 64,
+                                        .pipeline = peer.pipelines ? 16U : 1U,
+                                        .in_order = true,
+                                        .warm_up = Seconds{0},
+                                        .duration = Seconds{60}})
+                     .error;
+    peer.system->await_background_work();
+  }
+
+  void measure(Peer& peer, std::size_t point, Workload workload) const {
+    workload.duration = setting_.duration;
+    workload.warm_up = std::min(setting_.warm_up, setting_.duration / 5);
+    const double before = peer.cpu_seconds();
+    const Measured measured = run_load(peer.target, workload);
+    const double cores =
+        (peer.cpu_seconds() - before) / (workload.warm_up.count() + measured.seconds);
+    peer.system->await_background_work();
+    peer.error = measured.error;
+    if (peer.error.empty() && measured.latency.total() == 0) peer.error = "no request was answered";
+    if (!peer.error.empty()) return peer.points.clear();
+    Figures& figures = peer.points[point];
+    figures["offered_per_second"].push_back(workload.rate);
+    figures["per_second"].push_back(measured.rate());
+    figures["unanswered"].push_back(static_cast<double>(measured.unanswered));
+    figures["p50_ms"].push_back(measured.latency.quantile_us(0.5) / 1'000);
+    figures["p99_ms"].push_back(measured.latency.quantile_us(0.99) / 1'000);
+    figures["p999_ms"].push_back(measured.latency.quantile_us(0.999) / 1'000);
+    figures["cpu_us"].push_back(cores * 1e6 / std::max(measured.rate(), 1.0));
+  }
+
+  const Setting& setting_;
+  std::vector<Peer> peers_;
+  std::vector<std::string> skipped_;
+};
+
+void print_table(const char* title, std::span<const Peer> peers,
+                 const std::function<std::string(const Peer&, std::size_t)>& cell) {
+  fmt::print("\n| {} |", title);
+  for (const Column& column : columns) fmt::print(" {} |", column.heading);
+  fmt::print("\n|---|--:|--:|--:|--:|\n");
+  for (const Peer& peer : peers) {
+    fmt::print("| {} |", peer.name);
+    for (std::size_t i = 0; i < columns.size(); ++i) {
+      fmt::print(" {} |", peer.points.contains(i) ? cell(peer, i) : "");
+    }
+    fmt::print("\n");
+  }
+}
+
+json compare_peaks(const Setting& setting) {
+  Comparison comparison{setting};
+  comparison.alternate(columns.size(),
+                       [](const Peer& peer, std::size_t i) -> std::optional<Workload> {
+                         const Column& column = columns[i];
+                         if (column.operation == Operation::Get && !peer.reads) return std::nullopt;
+                         if (column.pipeline > 1 && !peer.pipelines) return std::nullopt;
+                         return Workload{column.operation, column.clients, column.pipeline};
+                       });
+  const std::span<const Peer> all = comparison.peers();
+  for (const auto& table : {std::pair{"Commands per second", "per_second"},
+                            {"Median latency (ms)", "p50_ms"},
+                            {"p99 latency (ms)", "p99_ms"},
+                            {"CPU per command (µs)", "cpu_us"}}) {
+    print_table(table.first, all, [&](const Peer& peer, std::size_t i) {
+      return figure_text(median(peer.values(i, table.second)));
+    });
+  }
+  print_table("Parley divided by", all.subspan(1), [&](const Peer& peer, std::size_t i) {
+    return spread_text(quotients(all[0].values(i, "per_second"), peer.values(i, "per_second")));
+  });
+  std::vector<std::string> labels(columns.size());
+  std::ranges::transform(columns, labels.begin(), &Column::heading);
+  return comparison.report(labels);
+}
+
+json compare_latencies(const Setting& setting) {
+  Comparison comparison{setting};
+  std::map<std::string, double> peaks;
+  const auto rate_of = [&](const Peer& peer, std::size_t i) {
+    if (!setting.rates.empty()) return setting.rates[i];
+    const Workload closed{
+        .clients = paced_clients, .warm_up = setting.warm_up, .duration = setting.duration};
+    if (!peaks.contains(peer.name)) peaks[peer.name] = run_load(peer.target, closed).rate();
+    return std::max(1.0, peaks[peer.name] * shares_of_peak[i]);
+  };
+  const std::size_t points = setting.rates.empty() ? shares_of_peak.size() : setting.rates.size();
+  comparison.alternate(points, [&](const Peer& peer, std::size_t i) {
+    return Workload{.clients = paced_clients, .rate = rate_of(peer, i)};
+  });
+  fmt::print(
+      "\n| System | Offered SET/s | Answered SET/s | p50 (ms) | p99 (ms) | p99.9 (ms) | Unanswered "
+      "|\n"
+      "|---|--:|--:|--:|--:|--:|--:|\n");
+  for (const Peer& peer : comparison.peers()) {
+    for (const auto& [point, figures] : peer.points) {
+      fmt::print("| {} |", peer.name);
+      for (const char* name : {"offered_per_second", "per_second", "p50_ms", "p99_ms", "p999_ms"}) {
+        fmt::print(" {} |", figure_text(median(figures.at(name))));
+      }
+      fmt::print(" {:.0f} |\n", std::ranges::max(figures.at("unanswered")));
+    }
+  }
+  return comparison.report(std::vector<std::string>(points, "SET at a fixed rate"));
+}
+
+}  // namespace
+}  // namespace parley::bench::peers
+
+namespace parley::bench {
+
+nlohmann::json measure_peers(const Setting& setting) {
+  return peers::compare_peaks(setting);
+}
+
+nlohmann::json measure_latency(const Setting& setting) {
+  return peers::compare_latencies(setting);
+}
+
+}  // namespace parley::bench
