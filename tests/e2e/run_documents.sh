@@ -16,7 +16,7 @@ scratch=$(mktemp -d)
 trap 'rm -rf "$scratch"' EXIT
 cp -r "$source_dir/configs" "$scratch/configs"
 (cd "$source_dir" && cp --parents apps/examples/*/*.mommie apps/examples/*/*.pf \
-  apps/examples/*/*.ado docs/runbooks/practice.sh "$scratch")
+  apps/examples/*/*.ado apps/examples/*/*/*.mommie docs/runbooks/practice.sh "$scratch")
 ln -s "$(realpath "$build_dir")" "$scratch/build"
 export PATH="$build_dir/bin:$PATH"
 unset PARLEY_PLUGIN_PATH

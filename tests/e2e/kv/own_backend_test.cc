@@ -13,9 +13,12 @@ namespace {
 class OwnBackendTest : public KvCluster {
  protected:
   static constexpr const char* of_0_1_0 = "/tests/fixtures/release_0_1_0/multi_paxos.mommie";
+  static constexpr const char* of_0_2_0 = "/apps/examples/multi_paxos/0.2.0/multi_paxos.mommie";
   static constexpr const char* present = "/apps/examples/multi_paxos/multi_paxos.mommie";
 
   void SetUp() override {
+    std::filesystem::create_directory(directory_ / "0.2.0");
+    std::filesystem::copy(source_root() + of_0_2_0, directory_ / "0.2.0");
     std::ifstream in{file()};
     const std::string text{std::istreambuf_iterator<char>{in}, {}};
     std::ofstream{file()} << std::regex_replace(text, std::regex{"\"multi_paxos\""},
@@ -42,6 +45,19 @@ TEST_F(OwnBackendTest, TheSourceOf010KeepsItsDirectoryAndTheNewSourceRefusesIt) 
   use_source(of_0_1_0);
   for (const std::string& node : names) start(node);
   EXPECT_TRUE(eventually([&] { return cli("r2", "GET key").output == "kept\n"; }));
+}
+
+TEST_F(OwnBackendTest, TheSourceOf020IsReplacedNodeByNode) {
+  use_source(of_0_2_0);
+  ASSERT_NO_FATAL_FAILURE(start_cluster());
+  use_source(present);
+  for (const std::string& node : names) {
+    ASSERT_TRUE(eventually([&] { return cli(node, "SET " + node + " kept").output == "OK\n"; }));
+    kill_hard(node);
+    start(node);
+  }
+  for (const std::string& node : names)
+    EXPECT_TRUE(eventually([&] { return cli(node, "EXISTS r1 r2 r3").output == "3\n"; }));
 }
 
 TEST_F(OwnBackendTest, AReplicaThatMissedDiscardedSlotsFetchesTheState) {
