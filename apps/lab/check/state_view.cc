@@ -264,6 +264,11 @@ std::vector<Said> MemberView::fitting(const Pattern& pattern, Evaluator& evaluat
       if (!is_addressed && !is_shown(pattern.record, who, record)) continue;
       if (take(record, who)) fitting.push_back(record);
     }
+    // A statement that does not fit still matters if it made a constraint undefined.
+    if (evaluator.take_undefined()) {
+      evaluator.mark_undefined(evaluator.undefined_at());
+      read(who.value, column);
+    }
     note(who.value, column, states_.values.number_of(Value{std::move(fitting)}));
   });
   if (!byzantine.empty() && only_join(pattern, evaluator, byzantine)) {
