@@ -56,10 +56,12 @@ def validate(backend: str, options: argparse.Namespace) -> tuple[Verdicts, list[
 
 
 def markdown_table(columns: dict[str, Verdicts]) -> str:
-    """Has a row for each scenario, and emphasizes every cell that is not `works`."""
+    """Has a row for each scenario that does not work on every backend."""
     rows = [["Scenario", *(f"`{backend}`" for backend in columns)], ["---"] * (len(columns) + 1)]
     for name in max(columns.values(), key=len):
-        cells = (column.get(name, "not run") for column in columns.values())
+        cells = [column.get(name, "not run") for column in columns.values()]
+        if set(cells) == {"works"}:
+            continue
         rows.append([f"`{name}`", *(cell if cell == "works" else f"**{cell}**" for cell in cells)])
     totals = (list(column.values()).count("works") for column in columns.values())
     rows.append(["Scenarios that work", *map(str, totals)])
