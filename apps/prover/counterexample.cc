@@ -185,10 +185,12 @@ std::optional<Counterexample> find_counterexample(TransitionSystem& system, cons
   if (!encoding.refusals.empty() || is_false(violation)) return std::nullopt;
   Query query{encoding.universe};
   query.add(violation);
+  query.add_relevant(encoding.counting.axioms());
   std::set<std::string> symbols = query.symbols();
   if (goal.property != nowhere) add_symbols(system.premise(goal.property), symbols);
   query.add(system.assumptions);
   if (goal.step != initial_step) query.add(premises);
+  query.add_relevant(encoding.counting.axioms());
   query.add_relevant(system.types[Typing::Complete]);
   if (goal.property == nowhere) query.add_relevant(system.types[Typing::Limits]);
   query.add_relevant(encoding.counting.axioms());

@@ -89,6 +89,12 @@ void Counting::propose_ranks(const Symbolic& set, const Term& rank, const std::s
   const Symbolic one = substitute(set, first);
   const Symbolic rival = substitute(set, second);
   for (const auto& [group, group_size] : constant_sets_) {
+    const Term belongs = has_member(group, scalar(two[0]));
+    proposals_.push_back(
+        {text + " is less than " + text_of(group_size) + " for each member",
+         for_all(two, all({is_within(one, group), negation(has_member(one, scalar(two[0])))})),
+         {for_all(two, implies(belongs, less(substitute(rank, first), group_size))),
+          {rank->name, group_size->name}}});
     proposals_.push_back({text + " is at most " + text_of(group_size),
                           for_all(two, is_within(one, group)),
                           {for_all(two, at_most(substitute(rank, first), group_size)),
@@ -129,6 +135,7 @@ Term Counting::precedes(const Term& first, const Term& second) {
   if (first->sort == "Int") return less(first, second);
   const Symbolic principals = universe_.principals();
   if (universe_.is_small()) {
+    if (first->sort != "Principal") return less(first, second);
     const auto position = [&](const Term& who) {
       Term result = number(0);
       std::int64_t next = 0;
@@ -139,9 +146,9 @@ Term Counting::precedes(const Term& first, const Term& second) {
     return less(position(first), position(second));
   }
   const auto id = [](const Term& who) {
-    return symbol(std::string{constant_prefix} + "-id", "Int", {who});
+    return symbol(std::string{constant_prefix} + who->sort + "-id", "Int", {who});
   };
-  const Terms two{variable("Principal"), variable("Principal")};
+  const Terms two{variable(first->sort), variable(first->sort)};
   state(id(two[0]), implies(equal(id(two[0]), id(two[1])), equal(two[0], two[1])));
   return less(id(first), id(second));
 }
@@ -162,6 +169,16 @@ Term Counting::nth(const Symbolic& set, const Term& position, const Term& absent
   approximations_.insert(member->name);
   state(member, implies(has_members(set), has_member(set, scalar(member))));
   return member;
+}
+
+Term Counting::quotient(const Term& dividend, const Term& divisor) {
+  const Term is_defined = less(number(0), divisor);
+  Term result = either(is_defined, arithmetic("div", dividend, divisor), number(0));
+  if (number_of(divisor) || free_variables(result) != Terms{me_}) return result;
+  // Solvers are unreliable on products of unknowns, so this states how rounding works.
+  const Term above = arithmetic("*", arithmetic("+", result, number(1)), divisor);
+  state(result, implies(is_defined, less(dividend, above)));
+  return result;
 }
 
 Term Counting::remainder(const Term& dividend, const Term& divisor) {
@@ -210,7 +227,15 @@ Symbolic Counting::range(const Term& bottom, const Term& top) {
 }
 
 void Counting::note_sum(const Term& left, const Term& right) {
-  if (universe_.is_small() || is_constant(left) == is_constant(right)) return;
+  if (universe_.is_small()) return;
+  for (const auto& [product, rest] : {std::pair{left, right}, std::pair{right, left}}) {
+    for (const Term& factor : product->is("*") ? product->operands : Terms{}) {
+      if (!is_constant(factor) || number_of(factor)) continue;
+      const Term whole = remainder_symbol(arithmetic("+", left, right), factor);
+      state(whole, equal(whole, remainder_symbol(rest, factor)));
+    }
+  }
+  if (is_constant(left) == is_constant(right)) return;
   const Term& divisor = is_constant(left) ? left : right;
   if (number_of(divisor)) return;
   const Term before = remainder_symbol(is_constant(left) ? right : left, divisor);

@@ -25,11 +25,15 @@ class Counting {
   /// `text` is how reports call the result.
   Term size(const Symbolic& set, const std::string& text);
   Term extreme(const Symbolic& numbers, bool greatest);
-  /// Precondition: the members are numbers or principals, and `absent` is one too.
+  /// Precondition: the members are scalars, and `absent` is one too. Only the order of numbers is
+  /// known.
   Term nth(const Symbolic& set, const Term& position, const Term& absent);
+  /// It is 0 unless the divisor is positive.
+  Term quotient(const Term& dividend, const Term& divisor);
   Term remainder(const Term& dividend, const Term& divisor);
   Symbolic range(const Term& bottom, const Term& top);
-  /// Records that the program adds these numbers, which keeps the remainder by either.
+  /// Records that the program adds these numbers, which keeps the remainder by either, and by
+  /// a factor of either.
   void note_sum(const Term& left, const Term& right);
 
   const std::vector<Axiom>& axioms() const { return axioms_; }

@@ -12,6 +12,7 @@ namespace {
 
 /// About a tenth of a second.
 constexpr std::uint32_t brief_effort = 300'000;
+constexpr std::size_t few_premises_max = 10;
 
 /// A round tries to prove the open goals, and then looks for a counterexample in small universes.
 struct Round {
@@ -44,10 +45,15 @@ Typing typing_for(const Effort& effort) {
   return effort.builds_models ? Typing::Complete : Typing::Fields;
 }
 
+bool is_about_overflow(const Goal& goal) {
+  return goal.obligation.second == number_overflow || goal.obligation.second == range_overflow;
+}
+
 class Prover {
  public:
   Prover(const Program& program, const ProofOptions& options)
       : program_(program),
+        options_(options),
         report_{.properties = selected_properties(program, options.invariants)},
         system_(program, report_.properties, {}),
         open_(system_.goals()),
@@ -56,7 +62,7 @@ class Prover {
   ProofReport run() {
     const Encoding& encoding = system_.encoding;
     report_.has_byzantine = encoding.has_byzantine;
-    report_.counters.assign(encoding.counters.begin(), encoding.counters.end());
+    list_assumed_sizes();
     report_.unsupported = encoding.refusals;
     report_.verdict = report_.unsupported.empty() ? decide() : Verdict::Unsupported;
     if (report_.verdict == Verdict::Undecided && !solver_.failure().empty())
@@ -66,6 +72,20 @@ class Prover {
   }
 
  private:
+  void list_assumed_sizes() {
+    std::set<SourceSpan> counters = system_.encoding.counters;
+    std::set<SourceSpan> ranges;
+    if (options_.assumes_no_overflow) {
+      for (const Goal& goal : open_) {
+        if (goal.obligation.second == number_overflow) counters.insert(goal.obligation.first);
+        if (goal.obligation.second == range_overflow) ranges.insert(goal.obligation.first);
+      }
+      std::erase_if(open_, is_about_overflow);
+    }
+    report_.counters.assign(counters.begin(), counters.end());
+    report_.ranges.assign(ranges.begin(), ranges.end());
+  }
+
   Verdict decide() {
     const std::vector<Proposal> proposals =
         system_.encoding.quorums.proposals(system_.encoding.faulty);
@@ -80,7 +100,10 @@ class Prover {
     derive(system_.encoding.counting.proposals());
     infer_routine_lemmas();
     for (const Round& round : proof_rounds) {
-      close_goals(round.effort);
+      const bool is_last = ++report_.rounds_count == options_.only_rounds;
+      close_goals(round.effort, is_last);
+      if (open_.empty() || is_last) break;
+      if (options_.only_rounds > 0) continue;
       for (const UniverseSize& size : round.sizes) {
         if (report_counterexample(size, {32 * brief_effort})) return Verdict::NotInductive;
       }
@@ -88,7 +111,7 @@ class Prover {
     for (const Goal& goal : open_) report_.failures.push_back(describe(goal));
     if (!open_.empty()) return Verdict::Undecided;
     for (const Step& step : system_.steps) {
-      if (!step.span.somewhere()) continue;
+      if (!step.span.somewhere() || options_.only_rounds > 0) continue;
       const Answer answer =
           solver_.ask(about_state(step.guard, report_.properties), {brief_effort / 4, false})
               .front();
@@ -128,6 +151,7 @@ class Prover {
     query.add_subject(subject);
     query.add(system_.assumptions);
     for (const std::uint32_t property : properties) query.add(system_.premise(property));
+    query.add_relevant(axioms_);  // The definition of a MAX may read further variables.
     for (const Typing typing : typings) query.add_relevant(system_.types[typing]);
     query.add_relevant(routine_axioms_);
     query.add_relevant(axioms_);
@@ -172,6 +196,7 @@ class Prover {
       query.add_case(negation(after));
     }
     if (affected.empty()) return std::nullopt;
+    query.add_relevant(axioms_);
     if (position != initial_step) query.add_relevant(system_.types[Typing::Fields]);
     query.add_relevant(axioms_);
     const std::vector<Answer> answers = solver_.ask(query, {brief_effort / 8, false});
@@ -226,14 +251,27 @@ class Prover {
     return false;
   }
 
+  /// Many lemmas together can keep the solver busy, although one of them would suffice.
+  bool one_premise_refutes(const Term& subject, const std::vector<std::uint32_t>& premises,
+                           const Effort& effort, const std::string& title) {
+    if (effort.builds_models || premises.size() <= few_premises_max) return false;
+    return std::ranges::any_of(premises, [&](std::uint32_t premise) {
+      Query query = about_state(subject, {premise});
+      query.limit_instances(Instances::More);
+      return solver_.refutes(query, {brief_effort / 8, false}, title);
+    });
+  }
+
   /// Whether earlier properties imply this one in every state, so that it needs no induction.
   bool is_consequence(std::uint32_t property, const Effort& effort) {
     const Property& declared = program_.properties[property];
     if (declared.kind == PropertyKind::Step) return false;
     std::vector<std::uint32_t> earlier = helpers_of(property);
     earlier.erase(std::ranges::find(earlier, property), earlier.end());
-    return refutes(about_state(negation(system_.premise(property)), earlier, {typing_for(effort)}),
-                   effort, declared.name + " follows from lemmas");
+    const Term violation = negation(system_.premise(property));
+    const std::string title = declared.name + " follows from lemmas";
+    return one_premise_refutes(violation, earlier, effort, title) ||
+           refutes(about_state(violation, earlier, {typing_for(effort)}), effort, title);
   }
 
   bool holds(const Goal& goal, const Term& part, const Effort& effort, bool uses_helpers) {
@@ -249,6 +287,7 @@ class Prover {
     std::vector<std::uint32_t> premises = helpers_of(goal.property);
     const auto is_helper = [&](std::uint32_t one) { return one != goal.property; };
     if (!uses_helpers) std::erase_if(premises, is_helper);
+    if (is_obligation && one_premise_refutes(violation, premises, effort, title)) return true;
     Query query =
         about_state(violation, premises,
                     {typing_for(effort), is_obligation ? Typing::Limits : typing_for(effort)});
@@ -259,11 +298,13 @@ class Prover {
   }
 
   /// Fewer premises make a query easier, so each goal is first tried without other properties.
-  void close_goals(const Effort& effort) {
-    const auto close_consequences = [&](bool are_lemmas) {
+  void close_goals(const Effort& effort, bool stops_at_failure) {
+    // A lemma without USING seldom follows from others, so induction is tried first.
+    const auto close_consequences = [&](bool are_unlikely) {
       for (const std::uint32_t property : report_.properties) {
         const auto is_about = [&](const Goal& goal) { return goal.property == property; };
-        if (program_.properties[property].is_lemma == are_lemmas &&
+        const Property& declared = program_.properties[property];
+        if ((declared.is_lemma && declared.hints.empty()) == are_unlikely &&
             std::ranges::any_of(open_, is_about) && is_consequence(property, effort)) {
           std::erase_if(open_, is_about);
         }
@@ -274,6 +315,7 @@ class Prover {
       for (Goal& goal : open_) {
         while (!goal.parts.empty() && holds(goal, goal.parts.back(), effort, uses_helpers))
           goal.parts.pop_back();
+        if (stops_at_failure && uses_helpers && !goal.parts.empty()) break;
       }
       std::erase_if(open_, [](const Goal& goal) { return goal.parts.empty(); });
     }
@@ -300,14 +342,20 @@ class Prover {
   FailedGoal describe(const Goal& goal) const {
     const Step& step = system_.steps[goal.step];
     if (goal.property == nowhere) {
-      return {"", goal.obligation.second, goal.obligation.first,
-              goal.step == idle_step ? "a property" : step.name, step.span};
+      return {"",
+              goal.obligation.second,
+              goal.obligation.first,
+              goal.step == idle_step ? "a property" : step.name,
+              step.span,
+              {},
+              is_about_overflow(goal)};
     }
     const Property& property = program_.properties[goal.property];
     return {property.name, "", property.span, step.name, step.span};
   }
 
   const Program& program_;
+  const ProofOptions& options_;
   ProofReport report_;
   TransitionSystem system_;
   std::vector<Goal> open_;

@@ -14,12 +14,17 @@
 namespace parley::mommie::prover {
 
 struct ProofOptions {
-  /// Returns Z3's output for a script, or as much as there is. An error ends the proof.
+  /// Runs a script in a scope of its own, and returns Z3's output, or as much as there is. An error
+  /// ends the proof.
   std::function<Result<std::string>(const std::string& script)> run_solver;
   /// Receives each script that the proof rests on. All of its answers must be "unsat".
   std::function<void(const std::string& script)> keep_query{};
   /// The invariants to prove besides the lemmas; all if empty.
   std::vector<std::string> invariants{};
+  /// Makes assumptions of all goals about the size of a number or of a range.
+  bool assumes_no_overflow = false;
+  /// If positive, the prover gives up after this many rounds, and seeks no counterexample.
+  std::size_t only_rounds = 0;
 };
 
 /// A state that satisfies all lemmas and invariants, and a step from it. It need not be reachable.
@@ -37,6 +42,7 @@ struct FailedGoal {
   std::string step{};
   SourceSpan step_span{};
   std::optional<Counterexample> counterexample{};  ///< Without one, the goal is undecided.
+  bool is_overflow = false;
 };
 
 enum class Verdict : std::uint8_t { Proved, NotInductive, Undecided, Unsupported, Contradictory };
@@ -49,10 +55,12 @@ struct ProofReport {
   std::map<SourceSpan, std::string> unsupported{};
   bool has_byzantine = false;
   std::vector<SourceSpan> counters{};  ///< The arithmetic that is assumed not to overflow.
+  std::vector<SourceSpan> ranges{};    ///< Those that are assumed to be short enough.
   std::vector<std::string> axioms{};   ///< Derived from the assumptions.
   std::vector<std::string> routine_lemmas{};
   std::vector<std::string> dead_transitions{};
   std::size_t queries_count = 0;
+  std::size_t rounds_count = 0;  ///< Each round allows the solver more effort.
 };
 
 ProofReport prove(const Program& program, const ProofOptions& options);

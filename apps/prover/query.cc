@@ -231,7 +231,7 @@ std::string Query::script() const {
     body += "(push 1)\n" + assertion(formula) + "(check-sat)\n(pop 1)\n";
   if (cases_.empty()) body += "(check-sat)\n";
   for (const Term& name : observed_) body += "(get-value (" + declarations.print(name) + "))\n";
-  return "(set-logic ALL)\n" + declarations.text() + body;
+  return declarations.text() + body;
 }
 
 }  // namespace parley::mommie::prover

@@ -21,13 +21,14 @@ std::string observed_value(std::string_view line) {
 
 }  // namespace
 
-std::vector<Answer> Solver::ask(const Query& query, const Effort& effort) {
+std::vector<Answer> Solver::ask(const Query& query, const Effort& effort,
+                                const std::string& title) {
   std::vector<Answer> answers(query.answers_count(), Answer::Unknown);
   values_.clear();
   if (!failure_.empty()) return answers;
-  std::string script = "(set-option :smt.random_seed " + std::to_string(effort.seed) + ")\n";
-  if (!effort.builds_models)
-    script += "(set-option :auto_config false)\n(set-option :smt.mbqi false)\n";
+  std::string script = "; " + title + "\n(set-option :smt.random_seed " +
+                       std::to_string(effort.seed) + ")\n(set-option :smt.mbqi " +
+                       (effort.builds_models ? "true)\n" : "false)\n");
   // The limit applies to each check, and not to the commands between them.
   const std::string check =
       "(set-option :rlimit " + std::to_string(effort.steps) + ")(check-sat)(set-option :rlimit 0)";
@@ -59,14 +60,15 @@ std::vector<Answer> Solver::ask(const Query& query, const Effort& effort) {
 }
 
 bool Solver::refutes(const Query& query, const Effort& effort, const std::string& title) {
-  if (ask(query, effort).front() != Answer::Unsatisfiable) return false;
+  if (ask(query, effort, title).front() != Answer::Unsatisfiable) return false;
   record(query, title);
   return true;
 }
 
 void Solver::record(const Query& query, const std::string& title) {
   recorded_count_ += query.answers_count();
-  if (options_.keep_query) options_.keep_query("; " + title + '\n' + query.script());
+  if (options_.keep_query)
+    options_.keep_query("; " + title + "\n(set-logic ALL)\n" + query.script());
 }
 
 }  // namespace parley::mommie::prover

@@ -23,7 +23,7 @@ class Solver {
   explicit Solver(const ProofOptions& options) : options_(options) {}
 
   /// One answer for each case.
-  std::vector<Answer> ask(const Query& query, const Effort& effort);
+  std::vector<Answer> ask(const Query& query, const Effort& effort, const std::string& title = {});
   /// Whether the query is unsatisfiable. If so, it becomes part of the proof.
   bool refutes(const Query& query, const Effort& effort, const std::string& title);
   void record(const Query& query, const std::string& title);

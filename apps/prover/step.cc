@@ -166,12 +166,21 @@ class StepBuilder {
     return result;
   }
 
+  bool uses_elements(const Statement& statement) const {
+    if (statement.kind == StatementKind::For) return statement.values[0].type.kind == TypeKind::Seq;
+    const Role& role = encoding_.program.roles[translator_.role];
+    return statement.kind == StatementKind::Assign && !statement.key.empty() &&
+           role.variables[statement.index].type.kind == TypeKind::Seq;
+  }
+
   void run(const std::vector<Statement>& block) {
     for (const Statement& statement : block) {
       const StatementKind kind = statement.kind;
       if (loops_ > 0 && (kind == StatementKind::Assign || kind == StatementKind::Update ||
                          kind == StatementKind::Stop)) {
         encoding_.refusals.try_emplace(statement.span, "an assignment or a STOP inside of FOR");
+      } else if (uses_elements(statement)) {
+        encoding_.refusals.try_emplace(statement.span, "the elements of a sequence");
       } else {
         run(statement);
       }

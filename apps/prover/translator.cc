@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/prover/translator.h"
 
+#include <algorithm>
 #include <utility>
 
 #include "apps/lang/mommie/undefined.h"
@@ -18,6 +19,52 @@ Term has_64_bits(const Term& term) {
 
 bool is_count(const Symbolic& value) {
   return value.scale > 0 && is_set_of_principals(value) && !has_only_constant_symbols(value.term);
+}
+
+bool is_sequence(const Expr& expression) {
+  return expression.type.kind == TypeKind::Seq;
+}
+
+/// An assignment checks the ranges of these numbers.
+bool has_bare_numbers(const Type& type) {
+  return type.kind == TypeKind::Int || std::ranges::any_of(type.arguments, has_bare_numbers);
+}
+
+bool has_sequence_of_numbers(const Type& type) {
+  return type.kind == TypeKind::Seq ? has_bare_numbers(type)
+                                    : std::ranges::any_of(type.arguments, has_sequence_of_numbers);
+}
+
+/// Whether the expression does more with a sequence than to copy it or to compare it.
+bool looks_into_sequence(const Expr& expression) {
+  const std::vector<Expr>& operands = expression.operands;
+  switch (expression.op) {
+    case Op::Equal:
+    case Op::Differs:
+    case Op::If:
+    case Op::Let:
+    case Op::Next:
+    case Op::RecordOf:
+    case Op::Set:
+    case Op::Some:
+    case Op::DigestOf:
+    case Op::Definition:
+    case Op::DefinitionOf:
+    case Op::External:
+    case Op::Happened:
+    case Op::SetOf:
+    case Op::MapOf:
+      return false;
+    case Op::In:
+      return is_sequence(operands[1]);
+    case Op::At:
+    case Op::Put:
+      return is_sequence(operands[0]);
+    case Op::Seq:
+      return !operands.empty();
+    default:
+      return std::ranges::any_of(operands, is_sequence);
+  }
 }
 
 }  // namespace
@@ -82,6 +129,7 @@ Term Translator::conjunction(const std::vector<Expr>& conjuncts) {
 }
 
 Symbolic Translator::fitted(const Type& type, const Expr& expression) {
+  if (has_sequence_of_numbers(type)) return refuse(expression, "a sequence of numbers");
   Symbolic value = translate(expression);
   require(has_type(type, value, Typing::Ranges), expression, "a number is outside of its type");
   return value;
@@ -125,7 +173,7 @@ Term Translator::has_type(const Type& type, const Symbolic& value, Typing typing
 
 Symbolic Translator::dispatch(const Expr& expression) {
   const std::vector<Expr>& operands = expression.operands;
-  if (expression.type.kind == TypeKind::Seq) return refuse(expression, "a sequence");
+  if (looks_into_sequence(expression)) return refuse(expression, "the elements of a sequence");
   switch (expression.op) {
     case Op::Literal:
       return encoding.universe.value(expression.type, expression.value);
@@ -232,8 +280,7 @@ Symbolic Translator::calculate(const Expr& expression) {
   if (op == Op::Div || op == Op::Mod) {
     require(less(number(0), right.term), expression, "the divisor is not positive");
     if (op == Op::Mod) return scalar(encoding.counting.remainder(left.term, right.term));
-    return scalar(
-        either(less(number(0), right.term), arithmetic("div", left.term, right.term), number(0)));
+    return scalar(encoding.counting.quotient(left.term, right.term));
   }
   const Term result = arithmetic(op == Op::Plus    ? "+"
                                  : op == Op::Times ? "*"
@@ -245,7 +292,7 @@ Symbolic Translator::calculate(const Expr& expression) {
                               number_of(right.term) >= 0;
   if (stays_in_range) return scalar(result);
   if (encoding.risks.contains(expression.span) || (number_of(left.term) && number_of(right.term))) {
-    require(has_64_bits(result), expression, "the result overflows 64 bits");
+    require(has_64_bits(result), expression, number_overflow);
   } else if (!has_only_constant_symbols(result)) {
     encoding.counters.insert(expression.span);
   }
@@ -261,8 +308,7 @@ Symbolic Translator::element(const Expr& expression) {
     require(whole.parts[0].term, expression, "the option is NONE");
     return whole.parts[1];
   }
-  if (!whole.is_set)
-    return refuse(expression, "the length or an element of a sequence or of Bytes");
+  if (!whole.is_set) return refuse(expression, "the length of Bytes");
   Counting& counting = encoding.counting;
   const std::string text = "the CARD in line " + std::to_string(expression.span.begin.line);
   if (expression.op == Op::Card)
@@ -278,8 +324,9 @@ Symbolic Translator::element(const Expr& expression) {
     const std::optional<Symbolic> found = lookup(whole, key, absent);
     return found ? *found : refuse(expression, "a lookup in a map whose keys are computed");
   }
-  if (expression.type.kind != TypeKind::Int && expression.type.kind != TypeKind::Principal) {
-    return refuse(expression, "NTH of anything but numbers and principals");
+  if (expression.type.kind != TypeKind::Int && expression.type.kind != TypeKind::Principal &&
+      expression.type.kind != TypeKind::Bytes && !is_sequence(expression)) {
+    return refuse(expression, "NTH of anything but numbers, principals, Bytes and sequences");
   }
   require(number_of(key.term) == 0
               ? has_members(whole)
@@ -323,6 +370,7 @@ Symbolic Translator::collection(const Expr& expression) {
     case Op::Some:
       return tuple({scalar(truth(true)), values[0]});
     case Op::None:
+    case Op::Seq:
       return encoding.universe.blank(expression.type);
     case Op::DigestOf:
       if (encoding.universe.is_opaque(expression.type))
@@ -349,11 +397,11 @@ Symbolic Translator::collection(const Expr& expression) {
     case Op::Range: {
       // A node builds the set. In a property, a range has its mathematical meaning.
       const Term is_short = less(arithmetic("-", values[1].term, values[0].term), number(1 << 20));
-      if (me) require(is_short, expression, "the range has more than 2^20 members");
+      if (me) require(is_short, expression, range_overflow);
       return encoding.counting.range(values[0].term, values[1].term);
     }
     default:
-      return refuse(expression, "an operation on sequences, on Bytes or on a chain of digests");
+      return refuse(expression, "an operation on Bytes or on a chain of digests");
   }
 }
 

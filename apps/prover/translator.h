@@ -12,6 +12,9 @@ namespace parley::mommie::prover {
 /// By place and by what may go wrong there. Free variables may have any value.
 using Obligations = std::map<std::pair<SourceSpan, std::string>, Terms>;
 
+inline constexpr const char* number_overflow = "the result overflows 64 bits";
+inline constexpr const char* range_overflow = "the range has more than 2^20 members";
+
 /// What Translator::has_type checks.
 enum class Typing : std::uint8_t {
   Ranges,    ///< What an assignment checks: the ranges of numbers outside of records.

@@ -187,9 +187,11 @@ std::string Universe::new_name(const std::string& name) {
 std::map<std::string, std::string> Universe::declarations() const {
   std::map<std::string, std::string> result{{"Bool", ""}, {"Int", ""}};
   const auto enumerate = [&](const std::string& sort, std::size_t count) {
-    std::string& text = result[sort] = "(declare-datatype " + sort + " (";
+    // Z3 remembers a datatype beyond its scope, so each size needs a name of its own.
+    const std::string name = sort + '-' + std::to_string(count);
+    std::string& text = result[sort] = "(declare-datatype " + name + " (";
     for (std::size_t i = 0; i < count; ++i) text += '(' + enumerator(sort, i)->name + ')';
-    text += "))\n";
+    text.append("))\n(define-sort ").append(sort).append(" () ").append(name).append(")\n");
   };
   for (const Enumeration& one : program_.enumerations)
     enumerate("Enum." + one.name, one.members.size());

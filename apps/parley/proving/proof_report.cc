@@ -29,6 +29,8 @@ std::vector<std::string> proof_assumptions(const ProofResult& result) {
   for (const SourceSpan& span : result.report.counters) {
     lines.push_back(proof_place(result, span) + ": the arithmetic does not overflow 64 bits");
   }
+  for (const SourceSpan& span : result.report.ranges)
+    lines.push_back(proof_place(result, span) + ": the range has at most 2^20 members");
   for (const mommie::Role& role : result.program.roles) {
     for (const mommie::Transition& transition : role.transitions) {
       if (transition.cpp)
@@ -75,6 +77,12 @@ std::string goal_text(const FailedGoal& goal) {
                      goal.fault);
 }
 
+std::string overflow_hint(const mommie::prover::ProofReport& report) {
+  return std::ranges::any_of(report.failures, &FailedGoal::is_overflow)
+             ? "If the numbers stay small in practice, add --assume-no-overflow.\n"
+             : "";
+}
+
 std::string not_inductive_text(const ProofResult& result) {
   const FailedGoal& goal = result.report.failures.front();
   const mommie::prover::Counterexample& example = *goal.counterexample;
@@ -110,7 +118,7 @@ std::string proof_as_text(const ProofResult& result, bool verbose) {
   const std::string details = proof_section("derived", report.axioms) +
                               (verbose ? proof_section("inferred", report.routine_lemmas) : "");
   if (report.verdict == ProofVerdict::NotInductive)
-    return not_inductive_text(result) + (verbose ? details : "");
+    return not_inductive_text(result) + overflow_hint(report) + (verbose ? details : "");
   if (report.verdict == ProofVerdict::Undecided) {
     std::vector<std::string> goals;
     goals.reserve(report.failures.size());
@@ -118,7 +126,7 @@ std::string proof_as_text(const ProofResult& result, bool verbose) {
     return "undecided: " +
            (report.reason.empty() ? "the solver found neither a proof nor a small counterexample"
                                   : printable(report.reason)) +
-           '\n' + proof_section("open", goals) + details +
+           '\n' + proof_section("open", goals) + details + overflow_hint(report) +
            (goals.empty() ? ""
                           : "Split a property into smaller lemmas, or name those that it needs "
                             "with USING.\n");

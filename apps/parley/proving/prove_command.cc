@@ -2,8 +2,6 @@
 #include "apps/parley/proving/prove_command.h"
 
 #include <fmt/core.h>
-#include <sys/mman.h>
-#include <unistd.h>
 
 #include <algorithm>
 #include <filesystem>
@@ -14,7 +12,9 @@
 #include "apps/lang/mommie/compile.h"
 #include "apps/parley/language/source_file.h"
 #include "apps/parley/plugins/child.h"
+#include "apps/parley/proving/mutant_proofs.h"
 #include "apps/parley/proving/proof_report.h"
+#include "apps/parley/proving/z3_process.h"
 #include "apps/startup/failure.h"
 #include "apps/startup/opened_deployment.h"
 #include "apps/text/suggestion.h"
@@ -22,27 +22,6 @@
 
 namespace parley {
 namespace {
-
-Result<std::string> run_z3(const ProveRequest& request, const std::string& script,
-                           std::chrono::steady_clock::time_point deadline) {
-  using std::chrono::seconds;
-  const seconds left = std::chrono::ceil<seconds>(deadline - std::chrono::steady_clock::now());
-  if (left <= seconds{0}) return Error{ErrorCode::Unavailable, "--time-limit was reached"};
-  // Z3 does not count all of its work, and one query must not use up the time of the others.
-  const seconds limit = std::min(left, seconds{request.time_limit / 4 + 1});
-  const int input = ::memfd_create("query", 0);
-  if (input < 0 || ::write(input, script.data(), script.size()) != std::ssize(script)) {
-    if (input >= 0) ::close(input);
-    return Error{ErrorCode::Io, "cannot pass a query to the solver"};
-  }
-  // The solver's own time limit ends it if this process is killed.
-  ChildReport child = run_child({request.z3,
-                                 {"-smt2", "-memory:2048", fmt::format("-T:{}", limit.count() + 5),
-                                  fmt::format("/proc/self/fd/{}", input)},
-                                 limit});
-  ::close(input);
-  return std::move(child.output);
-}
 
 /// Why the request selects nothing to prove, or empty.
 std::string selection_error(const mommie::Program& program, const ProveRequest& request) {
@@ -86,10 +65,16 @@ int prove_compiled(const mommie::Program& program, const SourceText& source,
                     version.failure.empty() ? "is not the solver Z3" : version.failure),
         request.json);
   }
-  const auto deadline = std::chrono::steady_clock::now() + std::chrono::seconds{request.time_limit};
-  mommie::prover::ProofOptions options{
-      .run_solver = [&](const std::string& script) { return run_z3(request, script, deadline); },
-      .invariants = request.invariants};
+  Z3Process z3{request.z3, std::chrono::seconds{request.time_limit}};
+  SolverOutputs outputs;
+  const auto run_solver = [&](const std::string& script) {
+    Result<std::string> output = z3.run(script);
+    if (output && request.mutate) outputs[script] = *output;
+    return output;
+  };
+  mommie::prover::ProofOptions options{.run_solver = run_solver,
+                                       .invariants = request.invariants,
+                                       .assumes_no_overflow = request.assumes_no_overflow};
   std::size_t scripts_count = 0;
   bool are_written = true;
   if (!request.queries.empty()) {
@@ -110,8 +95,10 @@ int prove_compiled(const mommie::Program& program, const SourceText& source,
   if (!are_written)
     return fail(exit_code::io, "cannot write the queries to " + request.queries, request.json);
   if (refuse_proof(result, request.json)) return exit_code::bad_source;
+  const bool is_proved = result.report.verdict == mommie::prover::Verdict::Proved;
+  if (is_proved && request.mutate) return prove_mutants(result, outputs, request);
   fmt::print("{}", request.json ? proof_as_json(result) : proof_as_text(result, request.verbose));
-  if (result.report.verdict == mommie::prover::Verdict::Proved) return exit_code::ok;
+  if (is_proved) return exit_code::ok;
   const std::filesystem::path file = request.file;
   const std::filesystem::path proof =
       file.parent_path() / "proof" / (file.stem() += "_proof.mommie");

@@ -16,6 +16,8 @@ struct ProveRequest {
   std::string z3 = "z3";
   std::string queries{};           ///< The folder for the proof's scripts, if any.
   std::uint32_t time_limit = 120;  ///< In seconds.
+  bool assumes_no_overflow = false;
+  bool mutate = false;
   bool verbose = false;
   bool json = false;
 };

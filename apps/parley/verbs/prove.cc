@@ -26,6 +26,10 @@ void add_prove(CLI::App& app, Action& action) {
   verb->add_option("--z3", request->z3, "The solver's program (default: z3)");
   verb->add_option("--queries", request->queries,
                    "Write the proof's queries to this new folder, in SMT-LIB");
+  verb->add_flag("--assume-no-overflow", request->assumes_no_overflow,
+                 "Assume that numbers fit 64 bits and that ranges have at most 2^20 members");
+  verb->add_flag("--mutate", request->mutate,
+                 "List the weakened programs for which the proof still succeeds");
   verb->add_flag("--verbose", request->verbose, "List the lemmas that the prover inferred");
   verb->add_flag("--json", request->json, "Print JSON");
   verb->callback([&action, request] { action = [request] { return prove_program(*request); }; });
