@@ -27,7 +27,10 @@ PROOFS = {
     "reliable_broadcast": "reliable_broadcast/proof/reliable_broadcast_proof.mommie",
     "two_phase_commit": "two_phase_commit/proof/two_phase_commit_proof.mommie",
     "pbft": "pbft/proof/one_decision.mommie",
+    "multi_paxos": "multi_paxos/proof/multi_paxos_proof.mommie",
 }
+OPTIONS = {"multi_paxos": ["--assume-no-overflow"]}
+CHECK_OPTIONS = {"multi_paxos": ["--test", "restarting"]}
 
 MISTAKES = [
     Mistake("paxos", "THEN mine ELSE last.voted", "THEN mine ELSE mine", "Choose"),
@@ -42,6 +45,7 @@ MISTAKES = [
     Mistake("pbft", "c.view == view", "c.view <= view", "Accept", True),
     Mistake("pbft", "VAR Option<Certificate>", "VOLATILE VAR Option<Certificate>", "crash", True),
     Mistake("pbft", "(CARD(R) + F) DIV 2 + 1", "2 * F + 1", "Accept", True),
+    Mistake("multi_paxos", "accept.slot >= first", "accept.slot >= known", "Voting", True),
 ]
 
 PROGRAM = """PROGRAM Example;
@@ -105,6 +109,12 @@ CONSTRUCTS = [
               "ASSUME CARD(FAULTY) <= 1;", "BYZANTINE <= 1;"),
     Construct("external", "FUNCTION 0..3 f() EXTERNAL;" + on_input("x <- f();"),
               "X(n) <= 3", "X(n) != 3"),
+    Construct("sequences", "VAR Log q = <<>>; VAR Log r = <<>>; INPUT put(Log l);"
+              "WHEN INPUT put(l) @@{ r <- l; q <- NTH({l, r}, 0); @@}" + on_input("q <- <<>>;"),
+              "Node[n].q == <<>> OR Node[n].q == Node[n].r", "Node[n].q == Node[n].r",
+              "TYPE Log = Seq<Bool>;", "Log = {<<TRUE>>}; INPUT put <= 1;"),
+    Construct("ranks", "DEFINE RANK == CARD({r IN N : r != ME AND NTH({r, ME}, 0) == r});"
+              + on_input("x <- RANK;"), "X(n) < CARD(N)", "X(n) == 0 OR X(n) < CARD(N) - 1"),
 ]
 
 # A role, the limits of the TEST, and the reason that the prover must give.
@@ -124,6 +134,10 @@ UNDEFINED = [
 # A role, further declarations, and the code and line of the error.
 REFUSED = [
     ("VAR Seq<Nat> q = <<>>;", "", "M0223", 8),
+    ("VAR Seq<Bool> q = <<TRUE>>;", "", "M0223", 8),
+    *(("VAR Seq<Bool> q = <<>>;" + on_input(body), "", "M0223", 8) for body in (
+        "FOR i IN q { PUBLISH [ME, N, NOONE] Vote(1); }", "q[0] <- TRUE;", "q <- q + q;",
+        "IF q[0] { x <- 1; }", "x <- LEN(q);")),
     (on_input("FOR i IN 0 .. k { x <- x + 1; }"), "", "M0223", 8),
     ("WHEN [N >= v.value, ME, NOONE] Vote v @@{ x <- 1; @@}", "", "M0223", 8),
     ("VAR Principal p = MAX(N);", "", "M0132", 8),

@@ -2,16 +2,19 @@
 """Tests `parley prove`: it proves the examples, and nothing that `parley check` refutes.
 
 usage: prover_test.py FOLDER_OF_PROGRAMS [UNITTEST_ARGUMENT...]
-With PARLEY_PROOFS=COUNT, this is the campaign: that many random programs, all mistakes, and cvc5.
+With PARLEY_PROOFS=COUNT, this is the campaign: that many random programs, all mistakes and
+mutants, and cvc5. PARLEY_EXAMPLES="paxos pbft" selects examples.
 """
 import json
 import os
+import re
 import shutil
 import subprocess
 import sys
 import tempfile
 import unittest
 from collections import Counter
+from collections.abc import Callable
 from pathlib import Path
 from typing import Any
 
@@ -20,6 +23,7 @@ import cases
 PROGRAMS = Path(sys.argv.pop(1)).resolve()
 EXAMPLES = Path(__file__).resolve().parents[2] / "apps/examples"
 CAMPAIGN = int(os.environ.get("PARLEY_PROOFS", "0"))
+SELECTED = os.environ.get("PARLEY_EXAMPLES", "").split() or list(cases.PROOFS)
 
 
 def run(*command: str | Path) -> subprocess.CompletedProcess[str]:
@@ -31,8 +35,13 @@ def prove(file: Path, *options: str | Path) -> tuple[int, Any]:
     return done.returncode, json.loads(done.stdout)
 
 
-def check(file: Path) -> subprocess.CompletedProcess[str]:
-    return run(PROGRAMS / "parley", "check", file, "--states-max", "100000")
+def without_liveness(text: str) -> str:
+    """A proof says nothing about a PROPERTY or an AUDIT, so the checker must not either."""
+    return re.sub(r"^(PROPERTY|AUDIT) .*?;$", "", text, flags=re.MULTILINE | re.DOTALL)
+
+
+def check(file: Path, *options: str) -> subprocess.CompletedProcess[str]:
+    return run(PROGRAMS / "parley", "check", file, "--states-max", "100000", *options)
 
 
 class ProverTest(unittest.TestCase):
@@ -46,10 +55,18 @@ class ProverTest(unittest.TestCase):
                                              limits=limits))
         return file
 
+    def copy(self, example: str, edit: Callable[[str], str]) -> Path:
+        """Returns the proof of an edited copy of the example."""
+        shutil.copytree(EXAMPLES / example, self.folder / example, dirs_exist_ok=True)
+        for file in (self.folder / example).rglob("*.mommie"):
+            file.write_text(edit(file.read_text()))
+        return self.folder / cases.PROOFS[example]
+
     def test_examples_are_proved(self) -> None:
-        for name, file in cases.PROOFS.items():
+        for name in SELECTED:
             with self.subTest(name):
-                status, report = prove(EXAMPLES / file, "--queries", self.folder / name)
+                status, report = prove(EXAMPLES / cases.PROOFS[name], *cases.OPTIONS.get(name, []),
+                                       "--queries", self.folder / name)
                 self.assertEqual((status, report["verdict"]), (0, "proved"), report)
                 self.assertEqual(report["never_fires"], [])
                 scripts = sorted((self.folder / name).iterdir())
@@ -57,21 +74,52 @@ class ProverTest(unittest.TestCase):
                 self.assertEqual(checks, report["queries"])
                 if CAMPAIGN:
                     answers = Counter(answer for script in scripts for answer in run(
-                        "cvc5", "-i", "--enum-inst", "--tlimit-per=5000", script).stdout.split())
+                        "cvc5", "-i", "--enum-inst", "--rlimit-per=50000", script).stdout.split())
                     print(f"{name}: cvc5 confirms {answers['unsat']} of {checks} queries")
                     self.assertEqual(answers["unsat"] + answers["unknown"], checks, answers)
 
     def test_mistakes_have_counterexamples(self) -> None:
-        for mistake in (one for one in cases.MISTAKES if CAMPAIGN or not one.is_slow):
+        for mistake in cases.MISTAKES:
+            if mistake.example not in SELECTED or (mistake.is_slow and not CAMPAIGN):
+                continue
             with self.subTest(mistake.new):
-                copy = self.folder / mistake.example
-                shutil.copytree(EXAMPLES / mistake.example, copy, dirs_exist_ok=True)
-                for file in copy.rglob("*.mommie"):
-                    file.write_text(file.read_text().replace(mistake.old, mistake.new))
-                status, report = prove(self.folder / cases.PROOFS[mistake.example])
+                file = self.copy(mistake.example, lambda old: old.replace(mistake.old, mistake.new))
+                status, report = prove(file, *cases.OPTIONS.get(mistake.example, []))
                 self.assertEqual(status, 1, report)
                 self.assertIn(mistake.step, report["failures"][0]["step"])
                 self.assertTrue(report["failures"][0]["after"], report)
+
+    def test_no_violated_mutant_is_proved(self) -> None:
+        for name in SELECTED if CAMPAIGN else ["two_phase_commit"]:
+            with self.subTest(name):
+                file = self.copy(name, without_liveness)
+                status, proofs = prove(file, "--mutate", *cases.OPTIONS.get(name, []))
+                self.assertEqual(status, 0, proofs)
+                checks = json.loads(check(file, "--mutate", "--json",
+                                          *cases.CHECK_OPTIONS.get(name, [])).stdout)
+                outcomes: Counter[tuple[str, str]] = Counter()
+                for checked, proof in zip(checks, proofs, strict=True):
+                    pair = checked["outcome"], proof["outcome"]
+                    self.assertNotEqual(pair, ("caught", "proved"), proof)
+                    outcomes[pair] += 1
+                print(f"{name}: mutants {dict(outcomes)}")
+                self.assertGreater(outcomes["caught", "not proved"], 0)
+
+    def test_a_late_vote_broke_the_multi_paxos_of_0_2_0(self) -> None:
+        for bound, status, verdict in (("first", 0, "holds"), ("known", 1, "OneChoice does not")):
+            self.copy("multi_paxos", lambda old: old.replace("slot >= first", f"slot >= {bound}"))
+            done = check(self.folder / "multi_paxos/checks/late_vote.mommie", "--test", "late_vote")
+            self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+            self.assertIn(verdict, done.stdout)
+
+    def test_only_overflows_can_be_assumed_away(self) -> None:
+        for role, limits, reason in cases.UNDEFINED:
+            with self.subTest(role):
+                file = self.write(role, "TRUE", limits=limits)
+                status, report = prove(file, "--assume-no-overflow")
+                self.assertEqual(status, 0 if reason == "overflows" else 1, report)
+                if status == 0:
+                    self.assertIn("example.mommie:8:", report["assumptions"][-1])
 
     def test_constructs_mean_what_they_mean_to_the_checker(self) -> None:
         for case in cases.CONSTRUCTS:
@@ -111,34 +159,33 @@ class ProverTest(unittest.TestCase):
         file = self.write(cases.on_input("x <- k;"), "X(n) < 3")
         solver = self.folder / "solver"
         self.assertEqual(prove(file, "--z3", solver)[0], 69)
-        for answer in ("kill -KILL $$", "echo '(error \"x\")'; echo unsat"):
-            # The first two calls ask for the version, and whether the assumptions can be met.
-            (self.folder / "solver.calls").write_text("")
-            solver.write_text('#!/bin/sh\necho >>"$0.calls"\n'
-                              f'[ "$(wc -l <"$0.calls")" -le 2 ] && exec z3 "$@"\n{answer}\n')
+        for answer in ("kill -KILL $! $$", "echo '(error \"x\")'"):
+            solver.write_text('#!/bin/bash\nwhile read -r line; do\n'
+                              f'[ "$line" != unsat ] || {answer}\necho "$line"\n'
+                              'done < <(exec z3 "$@" <&0)\n')
             solver.chmod(0o755)
             self.assertEqual(prove(file, "--z3", solver)[0], 3)
 
     def test_no_violated_random_program_is_proved(self) -> None:
-        run(PROGRAMS / "write_models", self.folder, "1", str(CAMPAIGN or 12)).check_returncode()
-        outcomes: Counter[tuple[bool, int]] = Counter()
+        run(PROGRAMS / "write_models", self.folder, "1", str(CAMPAIGN or 40)).check_returncode()
+        outcomes: Counter[tuple[str, str]] = Counter()
         for file in sorted(self.folder.glob("*.mommie")):
-            # A proof says nothing about liveness, so the checker must not either.
-            lines = file.read_text().splitlines(keepends=True)
-            file.write_text("".join(one for one in lines if not one.startswith("PROPERTY"))
-                            + "INVARIANT IsDefined == TRUE;\n")
+            file.write_text(without_liveness(file.read_text()) + "INVARIANT IsDefined == TRUE;\n")
+            proved = run(PROGRAMS / "parley", "prove", file)
+            if proved.returncode == 65 and "M0223" in proved.stderr:
+                outcomes["unchecked", "refused"] += 1
+                continue
             checked = check(file)
-            proved = run(PROGRAMS / "parley", "prove", file, "--time-limit", "20")
             with self.subTest(file.name):
                 self.assertIn(checked.returncode, (0, 1, 3), checked.stderr)
-                self.assertIn(proved.returncode, (0, 1, 3, 65), proved.stderr)
+                self.assertIn(proved.returncode, (0, 1, 3), proved.stderr)
                 self.assertNotIn("the solver answered", proved.stdout)
                 self.assertNotEqual((checked.returncode, proved.returncode), (1, 0), checked.stdout)
-            outcomes[checked.returncode == 1, proved.returncode] += 1
-        for (is_violated, status), count in sorted(outcomes.items()):
-            print(f"violated: {is_violated}, prove exits with {status}: {count} programs")
-        self.assertGreater(outcomes[True, 1], 0)
-        self.assertGreater(outcomes[False, 0], 0)
+                outcomes[{0: "holds", 1: "violated", 3: "undecided"}[checked.returncode],
+                         proved.stdout.partition(":")[0]] += 1
+        print(f"random programs: {dict(outcomes)}")
+        self.assertGreater(outcomes["violated", "not inductive"], 0)
+        self.assertGreater(outcomes["holds", "proved"], 0)
 
 
 if __name__ == "__main__":

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # `./dev prove`: checks the proof in tests/proof, and compares its model with the C++ model.
-# It also tests `parley prove`. Sourced by `dev`. See proof.md and proving.md in docs/testing.
+# It also tests `parley prove`. Sourced by `dev`. See docs/testing/proving.md.
 
 readonly proof_folder=build/proof
 

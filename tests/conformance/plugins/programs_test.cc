@@ -21,6 +21,7 @@ namespace {
 std::vector<parley_field> fields_of(const mommie::Program& program) {
   std::vector<parley_field> fields;
   for (const mommie::Constant& constant : program.constants) {
+    if (constant.type.kind == mommie::TypeKind::Seq) continue;  // It keeps its default.
     const bool single = constant.type.kind == mommie::TypeKind::Principal;
     const bool group = single || constant.type.kind == mommie::TypeKind::Set;
     fields.push_back({.name = constant.name.c_str(),
