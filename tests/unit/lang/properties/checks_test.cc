@@ -347,9 +347,8 @@ TEST(ChecksDocumentTest, TheExampleIsRightAndLaidOut) {
 }
 
 TEST(ChecksDocumentTest, TheGrammarIsThatOfTheParser) {
-  const mommie::Ebnf grammar{
-      mommie::documented("protocols/properties-checks-reference.md", "ebnf").at(0) +
-      mommie::documented("protocols/mommie-grammar.md", "ebnf").at(0)};
+  const mommie::Ebnf grammar{mommie::documented("protocols/properties-checks.md", "ebnf").at(0) +
+                             mommie::documented("protocols/mommie-grammar.md", "ebnf").at(0)};
   for (const SourceText& source : properties::good_sources()) {
     Diagnostics diagnostics;
     for (const auto& block : properties::tokenize(source, diagnostics).checks) {
