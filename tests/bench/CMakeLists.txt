@@ -115,8 +115,8 @@ if(nghttp2_FOUND)
   add_executable(bench_kv EXCLUDE_FROM_ALL ${sources} chart.cc)
   target_link_libraries(bench_kv PRIVATE parley_processes nlohmann_json::nlohmann_json
     fmt::fmt PkgConfig::nghttp2 Threads::Threads)
-  # Only the load generator and the servers need to be fast.
-  list(FILTER sources EXCLUDE REGEX "/(load|[a-z]+_protocol|floor|relay)[.]cc$")
+  # Only the load generator and the servers need to be fast. bench_support shares two files.
+  list(FILTER sources EXCLUDE REGEX "/(load|[a-z]+_protocol|floor|relay|child|machine)[.]cc$")
   set_property(SOURCE ${sources} PROPERTY COMPILE_OPTIONS ${PARLEY_UNOPTIMIZED})
   add_library(slow_sync MODULE EXCLUDE_FROM_ALL slow_sync.cc)
   set_target_properties(slow_sync PROPERTIES LINK_LIBRARIES "" DISABLE_PRECOMPILE_HEADERS ON

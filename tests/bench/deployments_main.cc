@@ -2,7 +2,7 @@
 //
 // The unchanged pbft program under deployments that differ only in their rules, on real processes.
 // Each file in tests/bench/deployments holds the rules of one row, and its first line describes
-// it. docs/performance/deployments.md explains the columns.
+// it. docs/performance/protocols.md explains the columns.
 #include <fmt/format.h>
 #include <unistd.h>
 
