@@ -187,10 +187,12 @@ std::string TlaWriter::forged() {
     const Term lies = call(uses("Lies"), {"byzantine", forged_records(number, place)});
     added.emplace_back("!." + tla_field(program_.records[number].name), infix("@", "\\cup", lies));
   }
+  // TLC lists the records even if there is no issuer for them, and they may be too many.
+  const Term all = added.empty() ? Term{"statements"}
+                                 : if_else(infix("byzantine", "=", set({})), "statements",
+                                           except("statements", added));
   return "\\* Adds every statement that the Byzantine nodes can send after seeing these.\n" +
-         defined("WithLies(statements)",
-                 added.empty() ? "statements" : except("statements", added)) +
-         "\n";
+         defined("WithLies(statements)", all) + "\n";
 }
 
 }  // namespace parley::mommie

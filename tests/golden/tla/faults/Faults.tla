@@ -51,12 +51,14 @@ Lies(liars, records) == [issuer : liars, verifiers : {Nodes}, record : records]
 
 \* Adds every statement that the Byzantine nodes can send after seeing these.
 WithLies(statements) ==
-  [statements EXCEPT
-    !.Hello = @ \cup Lies(byzantine,
-                          [life : SomeNat \cup {one \in {whole.life :
-                               whole \in FromAny(Nodes \ byzantine, statements.Hello)} :
-                             one \in Nat}]),
-    !.Ping = @ \cup Lies(byzantine, [again : BOOLEAN])]
+  IF byzantine = {}
+  THEN statements
+  ELSE [statements EXCEPT
+         !.Hello = @ \cup Lies(byzantine,
+                               [life : SomeNat \cup {one \in {whole.life :
+                                    whole \in FromAny(Nodes \ byzantine, statements.Hello)} :
+                                  one \in Nat}]),
+         !.Ping = @ \cup Lies(byzantine, [again : BOOLEAN])]
 
 Init ==
   /\ node = [self \in N |-> [lives |-> 1, cached |-> 0, near |-> {self}]]
