@@ -76,12 +76,34 @@ by_check() {
     else "\(.verdict) - -" end' "$work/check.json"
 }
 
+# The behaviours of a .pf export in which new values travel at once and in a fixed order. Rounds
+# still end in any order, and inputs and faults happen between any two.
+write_lockstep_spec() {
+  cat <<'end'
+LockstepMembers == (up \cup DOMAIN Members) \ {Root}
+LockstepFirst(all, Step(_)) ==
+  Step(CHOOSE self \in all : TRUE) /\ UNCHANGED <<past, given, answers, faults>>
+LockstepNext ==
+  LET announcing == {self \in DOMAIN Members : announced[self] # Announcement(self)}
+      learning == {self \in LockstepMembers : heard[self] # Learnt(self)}
+      contributing == {self \in LockstepMembers : said[self] # has[self]}
+  IN  IF ~Quiet \/ MayRefresh THEN CheckedNext
+      ELSE IF announcing # {} THEN LockstepFirst(announcing, Announce)
+      ELSE IF learning # {} THEN LockstepFirst(learning, Learn)
+      ELSE IF contributing # {} THEN LockstepFirst(contributing, Contribute)
+      ELSE CheckedNext
+LockstepSpec == CheckedInit /\ [][LockstepNext]_all_vars
+end
+}
+
 # write_run FOLDER MODULE REDUCTION: writes the module Run, which asks TLC everything in one
 # search. For each SOMETIMES, an invariant prints a line when it first sees the property.
 write_run() {
   local config=$1/$2.cfg live=$1/$2_live.cfg never number=0
   {
-    if [[ -f $live ]]; then
+    if [[ $3 == lockstep ]]; then
+      sed 's/^SPECIFICATION .*/SPECIFICATION LockstepSpec/' "$config"
+    elif [[ -f $live ]]; then
       cat "$live"
       sed -n '/^INVARIANT/,$p' "$config"
     else
@@ -90,6 +112,7 @@ write_run() {
     if [[ $3 == symmetry ]]; then echo "SYMMETRY Symmetry"; fi
   } >"$1/Run.cfg"
   printf -- '---- MODULE Run ----\nEXTENDS %s\n' "$2" >"$1/Run.tla"
+  if [[ $3 == lockstep ]]; then write_lockstep_spec >>"$1/Run.tla"; fi
   while read -r never; do
     number=$((number + 1))
     echo "INVARIANT ${number}Seen" >>"$1/Run.cfg"
@@ -100,25 +123,22 @@ write_run() {
   echo "====" >>"$1/Run.tla"
 }
 
-# run_tlc FOLDER SIZE: writes FOLDER/tlc.log. A `small` search takes less time than the start of
-# the JVM, so it skips the optimizing compiler and loads its classes from an archive.
+# run_tlc FOLDER: writes FOLDER/tlc.log. Most searches take less time than the start of the JVM,
+# so it skips the optimizing compiler and loads its classes from an archive.
 run_tlc() {
-  local java=(-XX:+UseParallelGC) workers=auto archive=$work/classes.jsa
-  if [[ $2 == small ]]; then
-    java=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -Xmx512m)
-    workers=1
-    if [[ -f $archive ]]; then
-      java+=("-XX:SharedArchiveFile=$archive")
-    else
-      java+=("-XX:ArchiveClassesAtExit=$archive")
-    fi
+  local java=(-XX:+UseSerialGC -XX:TieredStopAtLevel=1 -XX:-UsePerfData -Xmx1g)
+  local archive=$work/classes.jsa
+  if [[ -f $archive ]]; then
+    java+=("-XX:SharedArchiveFile=$archive")
+  else
+    java+=("-XX:ArchiveClassesAtExit=$archive")
   fi
   # Without this file, TLC asks a server whether it may send usage statistics.
   mkdir -p "$1/.tlaplus"
   echo NO_STATISTICS >"$1/.tlaplus/esc.txt"
   (cd "$1" && timeout --foreground "${PARLEY_TLC_SECONDS:-3600}" java "${java[@]}" -Xss16m \
     -Duser.home=. -Djava.io.tmpdir=. -cp "$TLA2TOOLS_JAR" tlc2.TLC -noGenerateSpecTE \
-    -lncheck final -fpmem 0.1 -workers "$workers" Run) >"$1/tlc.log" 2>&1 </dev/null
+    -lncheck final -fpmem 0.1 -workers 1 Run) >"$1/tlc.log" 2>&1 </dev/null
 }
 
 # What TLC prints for an expression without a value. Any other error is a fault of the export.
@@ -128,11 +148,11 @@ readonly tlc_undefined='Invariant InRange is violated|"out of range"|CHOOSE from
 readonly tlc_violated='^Error: ((Invariant|Action property) .* is violated'\
 '|Temporal propert.* violated|The invariant of .* is equal to FALSE)'
 
-# by_tlc FOLDER MODULE REDUCTION SIZE
+# by_tlc FOLDER MODULE REDUCTION
 by_tlc() {
   local log=$1/tlc.log wanted reached status=0
   write_run "$1" "$2" "$3"
-  run_tlc "$1" "$4" || status=$?
+  run_tlc "$1" || status=$?
   wanted=$(grep -c '^ASSUME' "$1/Run.tla" || true)
   reached=$(sed -n '/^"reached /p' "$log" | sort -u | wc -l)
   if ((status == 124)); then

@@ -29,7 +29,7 @@ for ((seed = ${4:-1}; holding + failing + disagreements < count; ++seed)); do
     continue
   fi
   export_program "$file" "$work/spec"
-  theirs=$(by_tlc "$work/spec" "$(module_of "$work/spec" t)" none small)
+  theirs=$(by_tlc "$work/spec" "$(module_of "$work/spec" t)" none)
   if [[ $ours == holds* && ${ours% *} == "${theirs% *}" ]]; then
     holding=$((holding + 1))
   elif [[ $ours =~ ^(violated|undefined) && $theirs =~ ^(violated|undefined) ]]; then

@@ -257,6 +257,12 @@ DApp Handover(g: Instance*) REFINES Counters {
   SOMETIMES HandedOver == g[LEN(g) - 1].opened AND g[LEN(g) - 1].state.y > 0;
 }
 
+TEST without_faults OF Handover {
+  g = 2;
+  a: add(1, 1), get(1);
+  m: move(0, 1, TRUE);
+}
+
 TEST two_movers OF Handover {
   g = 2;
   a: add(1, 1), get(1);
