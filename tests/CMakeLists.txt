@@ -343,6 +343,10 @@ parley_add_command_test(explore_tlc_table explore 900
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tlc/table.sh compare $<TARGET_FILE:parley> NEEDS parley)
 parley_add_command_test(explore_tlc_script explore 300
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tlc/table_test.sh $<TARGET_FILE:parley> NEEDS parley)
+parley_add_command_test(explore_mutants explore 900
+  COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/mutants/survivors.py
+          $<TARGET_FILE:parley>
+  NEEDS parley)
 parley_add_test(explore command)
 if(TARGET explore_command_test)
   add_dependencies(explore_command_test parley backend_single_paxos_SmallerQuorum ${plugins})

@@ -69,6 +69,7 @@ Findings findings_of(const std::filesystem::path& path) {
 TEST(ProgramsTest, EveryShippedProgramKeepsTheRulesOfItsKind) {
   std::size_t programs = 0;
   for (const std::filesystem::path& file : mommie::programs_below("apps/examples")) {
+    if (file.parent_path().filename() == "checks") continue;  // It only adds properties and tests.
     // A Byzantine backend is a plugin of another kind, and needs the runtime of its object.
     if (std::ranges::any_of(compiled(file).program.roles, &mommie::Role::calls_object)) continue;
     ++programs;

@@ -39,7 +39,7 @@ class TlaTest : public ::testing::Test {
 
   /// The folder with the program's specification.
   fs::path exported(const fs::path& program) const {
-    const fs::path folder = folder_ / program.stem();
+    const fs::path folder = folder_ / program.relative_path();
     const Finished run = run_parley("tla " + program.string() + " -o " + folder.string());
     EXPECT_EQ(run.status, 0) << run.output;
     return folder;
