@@ -6,6 +6,7 @@
 
 #include "apps/kv/node_status.h"
 #include "apps/kv/session.h"
+#include "apps/service/key_count.h"
 
 namespace parley::resp {
 
@@ -50,12 +51,7 @@ CommandReply Session::info_reply(const Consultation& asked) {
   std::optional<CommandReply> keyspace = asked.stored;
   const bool is_known = keyspace && std::holds_alternative<CommandReply::Array>(keyspace->value);
   const Object* const replica = host_.replica();
-  if (!is_known && replica != nullptr && facts_.commands.find("parley.keyspace") != nullptr) {
-    // The copy also answers while the cluster is at a version that lacks the command.
-    const std::unique_ptr<Object> copy = replica->clone();
-    copy->set_cluster_version(cluster_version_supported);
-    keyspace = decode_command_reply(copy->apply(encode_words(unstamped, {"PARLEY.KEYSPACE"})));
-  }
+  if (!is_known && replica != nullptr) keyspace = local_keyspace(*replica, facts_.commands);
   return {"txt:" +
               info_text(facts_, host_, keyspace.value_or(CommandReply{}), asked.words, asked.peers),
           CommandReply::Shape::Verbatim};

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "apps/host/backup/object_backup.h"
+#include "apps/host/dashboard/status.h"
 #include "apps/host/node/node_health.h"
 
 namespace parley {
@@ -13,6 +14,8 @@ constexpr Duration backup_poll_interval = 25ms;
 constexpr Duration backup_settings_interval = 1s;
 /// After each part of a base, the node serves its clients for this many times as long.
 constexpr int backup_pause_factor = 3;
+/// As in the alert ParleyBackupStale.
+constexpr Duration backup_late_after = 300s;
 
 }  // namespace
 
@@ -51,6 +54,15 @@ void BackupMonitor::poll() {
   }
   const Duration pause = backup_pause_factor * (SteadyClock::now() - began);
   if (has_more) timer_->start_after(std::min(pause, backup_poll_interval));
+}
+
+void BackupMonitor::add_to(dashboard::NodeReport& report) const {
+  for (const auto& [name, backup] : backups_) {
+    report.backups.push_back({.object = name,
+                              .exists = backup->restorable_to_ms() > 0,
+                              .is_late = backup->age() > settings_.interval + backup_late_after,
+                              .age_seconds = static_cast<std::uint64_t>(backup->age() / 1s)});
+  }
 }
 
 void BackupMonitor::add_metrics(MetricsText& out) const {

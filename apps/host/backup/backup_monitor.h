@@ -16,6 +16,9 @@ namespace parley {
 class BackupWriter;
 class NodeHealth;
 class ObjectBackup;
+namespace dashboard {
+struct NodeReport;
+}  // namespace dashboard
 
 class BackupMonitor {
  public:
@@ -26,6 +29,7 @@ class BackupMonitor {
   /// Queues the last tails.
   void stop();
   void add_metrics(MetricsText& out) const;
+  void add_to(dashboard::NodeReport& report) const;
 
  private:
   void poll();

@@ -32,19 +32,24 @@ HttpResponse redirect_to(const std::string& location) {
 
 std::optional<HttpResponse> embedded(std::span<const EmbeddedFile> files, std::string_view name) {
   for (const EmbeddedFile& file : files) {
-    for (const auto& [ending, type] : content_types) {
-      if (file.path != name || !name.ends_with(ending)) continue;
-      return HttpResponse{.content_type = type,
-                          .body = std::string{file.text},
-                          .headers = {{"Content-Security-Policy", content_security_policy},
-                                      {"Cache-Control", "no-cache"},
-                                      {"Referrer-Policy", "no-referrer"}}};
-    }
+    if (file.path != name) continue;
+    return HttpResponse{.content_type = content_type_of(name),
+                        .body = std::string{file.text},
+                        .headers = {{"Content-Security-Policy", content_security_policy},
+                                    {"Cache-Control", "no-cache"},
+                                    {"Referrer-Policy", "no-referrer"}}};
   }
   return std::nullopt;
 }
 
 }  // namespace
+
+const char* content_type_of(std::string_view name) {
+  for (const auto& [ending, type] : content_types) {
+    if (name.ends_with(ending)) return type;
+  }
+  return "text/plain; charset=utf-8";
+}
 
 std::optional<HttpResponse> page_file(std::string_view path) {
   constexpr std::string_view folder = "/dashboard/";

@@ -15,4 +15,7 @@ namespace parley::dashboard {
 /// The response to a GET of `/`, `/dashboard` or a file below it; nullopt for any other path.
 std::optional<HttpResponse> page_file(std::string_view path);
 
+/// By the ending of the file's name.
+const char* content_type_of(std::string_view name);
+
 }  // namespace parley::dashboard

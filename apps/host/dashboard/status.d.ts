@@ -28,11 +28,15 @@ interface InstanceFigures {
   firings: Firings[];
   groups: Group[];
   comparison: { outcome: string; summary: string; position: number; age_seconds: number };
+  tolerance: { failures: number; assumes_majorities: boolean; limited_by: string };
+  vacancies: number;
+  keys: number;
 }
 
 export interface InstanceView extends InstanceFigures {
   role: string;
   leads: boolean;
+  relies_on: string[];
   upgrade: '' | 'freezing' | 'frozen';
   leader: string;
 }
@@ -66,6 +70,11 @@ export interface NodeReport {
   plugins: LoadedPlugin[];
   load: LoadSeries;
   events: RecentEvent[];
+  links: { peer: string; answers: boolean; round_trip_us: number }[];
+  backups: { object: string; exists: boolean; is_late: boolean; age_seconds: number }[];
+  certificate_seconds_left: Record<string, number>;
+  commands: Record<string, number>;
+  errors: Record<string, number>;
 }
 
 export interface NodeStatus {
@@ -74,6 +83,7 @@ export interface NodeStatus {
   reason: string;
   age_ms: number;
   report: NodeReport | null;
+  addresses: { link: string; redis: string; http: string };
 }
 
 export interface Route {

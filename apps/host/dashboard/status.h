@@ -63,6 +63,32 @@ struct Comparison {
   std::uint64_t age_seconds = 0;
 };
 
+/// How many more nodes may fail before an object stops taking writes.
+struct Tolerance {
+  std::int64_t failures = -1;       ///< -1: unknown.
+  bool assumes_majorities = false;  ///< The backend does not state its quorums.
+  std::string limited_by{};         ///< What tolerates fewer failures than the members do.
+};
+
+struct PeerLink {
+  std::string peer{};
+  bool answers = false;
+  std::uint64_t round_trip_us = 0;
+};
+
+struct BackupAge {
+  std::string object{};
+  bool exists = false;  ///< If not, the age counts from the node's first attempt.
+  bool is_late = false;
+  std::uint64_t age_seconds = 0;
+};
+
+struct Addresses {
+  std::string link{};
+  std::string redis{};
+  std::string http{};
+};
+
 /// An object or a program, as one node sees it.
 struct InstanceView {
   std::string name{};
@@ -80,6 +106,10 @@ struct InstanceView {
   Comparison comparison{};
   /// Empty, "freezing", or "frozen" once the node may be restarted with other code.
   std::string upgrade{};
+  Tolerance tolerance{};
+  std::vector<std::string> relies_on{};  ///< The nodes that `tolerance` counts as working.
+  std::uint64_t vacancies = 0;           ///< How many members the object has fewer than it should.
+  std::int64_t keys = -1;                ///< -1: unknown.
 };
 
 struct NodeReport {
@@ -104,6 +134,11 @@ struct NodeReport {
   std::uint64_t revision = 0;  ///< 0: `parley apply` has never run.
   std::string change{};  ///< Such as "is at step 2 of 3: ...". Empty: the revision is applied.
   bool revision_refused = false;  ///< The node cannot run that revision.
+  std::vector<PeerLink> links{};  ///< To the peers that the node pings.
+  std::vector<BackupAge> backups{};
+  std::map<std::string, std::int64_t> certificate_seconds_left{};  ///< By "link" and "Redis".
+  std::map<std::string, std::uint64_t> commands{};  ///< By name, since the node started.
+  std::map<std::string, std::uint64_t> errors{};    ///< By the code of the reply.
 };
 
 /// From the least to the most that is known about a node.
@@ -120,6 +155,7 @@ struct NodeStatus {
   std::string reason{};      ///< Why it is not ready.
   std::uint64_t age_ms = 0;  ///< Since the report was asked for.
   std::optional<NodeReport> report{};
+  Addresses addresses{};
 
   bool answers() const { return state >= NodeState::Unready; }
 };
@@ -142,6 +178,9 @@ struct InstanceStatus {
   std::vector<std::string> clients{};
   std::uint64_t faulty_max = 0;
   Comparison comparison{};
+  Tolerance tolerance{};
+  std::uint64_t vacancies = 0;
+  std::int64_t keys = -1;
 };
 
 struct RouteStage {
@@ -162,7 +201,7 @@ struct Route {
 
 enum class ClusterHealth : std::uint8_t {
   Unavailable,  ///< No node answers, or an instance is available on none of those that do.
-  Degraded,     ///< Some node is not ready or has a damaged or full store, or replicas differ.
+  Degraded,     ///< A node, link, store or replica has a fault, or a member is missing.
   Partial,      ///< The shown nodes are ready, but the deployment has more.
   Healthy,
 };

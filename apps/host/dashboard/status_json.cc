@@ -64,21 +64,25 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Firings, transition, count)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(GroupMember, host, position, full)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Group, level, position, epoch, members)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Comparison, outcome, summary, position, age_seconds)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Tolerance, failures, assumes_majorities, limited_by)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(PeerLink, peer, answers, round_trip_us)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(BackupAge, object, exists, is_late, age_seconds)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Addresses, link, redis, http)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(InstanceView, name, role, available, leads, term,
                                                 follower_lag, quota_used_bytes, quota_bytes,
-                                                firings, groups, leader, upgrade, comparison)
-NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(NodeReport, version, config_hash, uptime_seconds,
-                                                unready_because, serves_clients, clients,
-                                                memory_resident_bytes, memory_limit_bytes,
-                                                data_bytes, disk_free_bytes, disk_total_bytes,
-                                                instances, plugins, load, events, store_damaged,
-                                                writes_refused_because, revision, change,
-                                                revision_refused)
+                                                firings, groups, leader, upgrade, comparison,
+                                                tolerance, relies_on, vacancies, keys)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(
+    NodeReport, version, config_hash, uptime_seconds, unready_because, serves_clients, clients,
+    memory_resident_bytes, memory_limit_bytes, data_bytes, disk_free_bytes, disk_total_bytes,
+    instances, plugins, load, events, store_damaged, writes_refused_because, revision, change,
+    revision_refused, links, backups, certificate_seconds_left, commands, errors)
 
 void to_json(nlohmann::json& out, const NodeStatus& node) {
   out["name"] = node.name;
   out["state"] = word_of(node.state);
   out["reason"] = node.reason;
+  out["addresses"] = node.addresses;
   out["age_ms"] = node.age_ms;
   out["report"] = node.report ? nlohmann::json(*node.report) : nlohmann::json(nullptr);
 }
@@ -87,6 +91,7 @@ void from_json(const nlohmann::json& in, NodeStatus& node) {
   in.at("name").get_to(node.name);
   in.at("reason").get_to(node.reason);
   in.at("age_ms").get_to(node.age_ms);
+  node.addresses = in.value("addresses", Addresses{});
   if (in.at("report").is_null()) return;
   node.report = in.at("report").get<NodeReport>();
   node.state = enum_of<NodeState>(in.at("state"), state_words);
@@ -95,7 +100,7 @@ void from_json(const nlohmann::json& in, NodeStatus& node) {
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(InstanceStatus, name, kind, plugins, available,
                                                 leader, term, follower_lag, quota_used_bytes,
                                                 quota_bytes, firings, groups, clients, faulty_max,
-                                                comparison)
+                                                comparison, tolerance, vacancies, keys)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(RouteStage, disseminator, escalate_after)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Route, instance, from, to, link, mechanisms,
                                                 non_repudiation, dissemination)

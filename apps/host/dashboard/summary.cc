@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/dashboard/summary.h"
 
+#include <fmt/core.h>
+
 #include <algorithm>
 #include <array>
 #include <set>
@@ -12,6 +14,10 @@ namespace parley::dashboard {
 namespace {
 
 constexpr std::size_t listed_names_max = 4;
+/// As in the alert ParleyCertificateExpiring.
+constexpr std::int64_t certificate_warning_days = 21;
+/// By then, the peers of a restarted node have reconnected and pinged it.
+constexpr std::uint64_t links_settle_seconds = 5;
 
 std::string listed(const std::vector<std::string>& names) {
   std::string text;
@@ -72,7 +78,9 @@ void add_view(InstanceStatus& instance, const std::string& node, const InstanceV
     instance.leader = node;
     instance.term = view.term;
     instance.follower_lag = view.follower_lag;
+    instance.vacancies = view.vacancies;
   }
+  if (view.keys >= 0 && (leads || instance.keys < 0)) instance.keys = view.keys;
   if (view.quota_bytes > 0 && (leads || instance.quota_bytes == 0)) {
     instance.quota_bytes = view.quota_bytes;
     instance.quota_used_bytes = view.quota_used_bytes;
@@ -80,6 +88,19 @@ void add_view(InstanceStatus& instance, const std::string& node, const InstanceV
   add_comparison(instance, node, view.comparison);
   add_firings(instance.firings, view.firings);
   add_groups(instance.groups, view.groups);
+}
+
+/// The least figure counts. Pings may not have noticed yet that a node has stopped answering.
+void add_tolerance(InstanceStatus& instance, const InstanceView& view,
+                   const std::vector<NodeStatus>& nodes) {
+  if (!view.available || view.tolerance.failures < 0) return;
+  const std::int64_t lost = std::ranges::count_if(nodes, [&](const NodeStatus& node) {
+    return !node.answers() && std::ranges::count(view.relies_on, node.name) > 0;
+  });
+  const std::int64_t failures = std::max<std::int64_t>(view.tolerance.failures - lost, 0);
+  if (instance.tolerance.failures >= 0 && instance.tolerance.failures <= failures) return;
+  instance.tolerance = view.tolerance;
+  instance.tolerance.failures = failures;
 }
 
 /// Replaces what single replicas of a Byzantine backend have claimed.
@@ -107,6 +128,8 @@ void keep_corroborated(InstanceStatus& instance, const std::vector<NodeStatus>& 
   instance.leader.clear();
   instance.term = instance.quota_bytes = instance.quota_used_bytes = 0;
   instance.follower_lag.clear();
+  instance.vacancies = 0;
+  instance.keys = -1;
   for (const auto& each : views) {
     const InstanceView& view = *each.second;
     const auto names_leader = [&](const InstanceView& other) {
@@ -117,6 +140,8 @@ void keep_corroborated(InstanceStatus& instance, const std::vector<NodeStatus>& 
       instance.leader = view.leader;
       instance.term = view.term;
     }
+    const auto has_as_many = [&](const InstanceView& other) { return other.keys >= view.keys; };
+    if (view.keys > instance.keys && is_corroborated(has_as_many)) instance.keys = view.keys;
     const auto uses_as_much = [&](const InstanceView& other) {
       return other.quota_bytes == view.quota_bytes &&
              other.quota_used_bytes >= view.quota_used_bytes;
@@ -141,13 +166,32 @@ void summarize_instance(InstanceStatus& instance, const std::vector<NodeStatus>&
   for (const NodeStatus& node : nodes) {
     if (!node.answers()) continue;
     for (const InstanceView& view : node.report->instances) {
-      if (view.name == instance.name) add_view(instance, node.name, view);
+      if (view.name != instance.name) continue;
+      add_view(instance, node.name, view);
+      add_tolerance(instance, view, nodes);
     }
   }
   if (!instance.clients.empty()) keep_corroborated(instance, nodes);
+  if (!instance.available) instance.tolerance = {};
   std::ranges::sort(instance.groups, [](const Group& left, const Group& right) {
     return std::pair{right.level, left.position} < std::pair{left.level, right.position};
   });
+}
+
+void warn_of_node(const std::string& node, const NodeReport& report,
+                  std::vector<std::string>& warnings) {
+  for (const auto& [use, seconds] : report.certificate_seconds_left) {
+    const std::int64_t days = seconds / 86'400;
+    if (days >= certificate_warning_days) continue;
+    warnings.push_back(fmt::format(
+        "The {} certificate of {} {}.", use, node,
+        seconds <= 0 ? "has expired"
+                     : "expires within " + quantity(static_cast<std::size_t>(days) + 1, "day")));
+  }
+  for (const BackupAge& backup : report.backups) {
+    if (backup.is_late)
+      warnings.push_back(fmt::format("The backup of {} on {} is overdue.", backup.object, node));
+  }
 }
 
 std::vector<std::string> warnings_of(const ClusterStatus& status) {
@@ -177,6 +221,9 @@ std::vector<std::string> warnings_of(const ClusterStatus& status) {
       warnings.push_back("Object " + instance.name + ": " + instance.comparison.summary + ".");
     }
   }
+  for (const NodeStatus& node : status.nodes) {
+    if (node.answers() && node.report) warn_of_node(node.name, *node.report, warnings);
+  }
   return warnings;
 }
 
@@ -189,6 +236,48 @@ std::vector<std::string> frozen_objects(const ClusterStatus& status) {
     }
   }
   return {names.begin(), names.end()};
+}
+
+/// NAME#NUMBER is the other instance of a handover, which clients do not depend on.
+bool is_spare_instance(const InstanceStatus& instance) {
+  return instance.name.find('#') != std::string::npos;
+}
+
+/// Sentences on the faults that can leave every node ready.
+std::string redundancy_faults(const ClusterStatus& status) {
+  std::map<std::string, const NodeReport*> running;
+  for (const NodeStatus& node : status.nodes) {
+    if (node.answers() && node.report && node.report->uptime_seconds >= links_settle_seconds)
+      running[node.name] = &*node.report;
+  }
+  std::set<std::string> cut;
+  for (const auto& [name, report] : running) {
+    for (const PeerLink& link : report->links) {
+      if (link.answers || !running.contains(link.peer)) continue;
+      cut.insert(std::min(name, link.peer) + " and " + std::max(name, link.peer));
+    }
+  }
+  std::string text;
+  if (!cut.empty()) text += " No working link between " + listed({cut.begin(), cut.end()}) + ".";
+  for (const InstanceStatus& instance : status.instances) {
+    if (instance.vacancies == 0 || is_spare_instance(instance)) continue;
+    text += " Object " + instance.name + " lacks " + quantity(instance.vacancies, "member") + ".";
+  }
+  return text;
+}
+
+/// The sentence on the object that tolerates the fewest failures. Empty if some figure is unknown.
+std::string tolerance_sentence(const ClusterStatus& status) {
+  const auto rank = [](const InstanceStatus& each) {
+    return std::pair{each.tolerance.failures, !each.tolerance.assumes_majorities};
+  };
+  const InstanceStatus* weakest = nullptr;
+  for (const InstanceStatus& instance : status.instances) {
+    if (instance.kind != "object" || is_spare_instance(instance)) continue;
+    if (weakest == nullptr || rank(instance) < rank(*weakest)) weakest = &instance;
+  }
+  if (weakest == nullptr || weakest->tolerance.failures < 0) return {};
+  return " Object " + weakest->name + " tolerates " + tolerance_in_words(weakest->tolerance) + ".";
 }
 
 void assess_health(ClusterStatus& status) {
@@ -213,9 +302,7 @@ void assess_health(ClusterStatus& status) {
   std::vector<std::string> unavailable;
   std::vector<std::string> diverged;
   for (const InstanceStatus& instance : status.instances) {
-    // NAME#NUMBER is the other instance of a handover, which clients do not depend on.
-    const bool is_spare = instance.name.find('#') != std::string::npos;
-    if (!instance.available && !is_spare) unavailable.push_back(instance.name);
+    if (!instance.available && !is_spare_instance(instance)) unavailable.push_back(instance.name);
     if (instance.comparison.outcome == "different") diverged.push_back(instance.name);
   }
   const std::size_t ready = status.nodes.size() - silent.size() - unready.size();
@@ -236,18 +323,30 @@ void assess_health(ClusterStatus& status) {
   if (!diverged.empty()) text += " The replicas of " + listed(diverged) + " differ.";
   const std::vector<std::string> frozen = frozen_objects(status);
   if (!frozen.empty()) text += " Frozen for an upgrade: " + listed(frozen) + ".";
+  const std::string faults = redundancy_faults(status);
+  text += faults + tolerance_sentence(status);
   if (partial) {
     text += " Not checked: " + quantity(status.nodes_total - known, "other node") + ".";
   }
   if (!unavailable.empty()) return;
   status.health = ready < status.nodes.size() || !damaged.empty() || !outdated.empty() ||
-                          !frozen.empty() || !diverged.empty() || !refusal.empty()
+                          !frozen.empty() || !diverged.empty() || !refusal.empty() ||
+                          !faults.empty()
                       ? ClusterHealth::Degraded
                   : partial ? ClusterHealth::Partial
                             : ClusterHealth::Healthy;
 }
 
 }  // namespace
+
+std::string tolerance_in_words(const Tolerance& tolerance) {
+  if (tolerance.failures < 0) return "-";
+  return (tolerance.failures == 0
+              ? "no failure"
+              : quantity(static_cast<std::size_t>(tolerance.failures), "failure")) +
+         (tolerance.assumes_majorities && tolerance.failures > 0 ? " if it uses majorities" : "") +
+         (tolerance.limited_by.empty() ? "" : ", limited by " + tolerance.limited_by);
+}
 
 void summarize(ClusterStatus& status) {
   std::erase_if(status.nodes, [&](const NodeStatus& node) {

@@ -12,6 +12,9 @@ namespace parley::dashboard {
 /// Fills in `health`, `summary`, `warnings` and the figures of `instances` from `nodes`.
 void summarize(ClusterStatus& status);
 
+/// Such as "1 failure", or "-" if it is unknown.
+std::string tolerance_in_words(const Tolerance& tolerance);
+
 /// Adds what another observer knows better, and summarizes again.
 void merge(ClusterStatus& status, ClusterStatus other);
 

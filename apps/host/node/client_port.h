@@ -6,6 +6,7 @@
 #pragma once
 
 #include <functional>
+#include <map>
 #include <memory>
 
 #include "apps/host/node/driver.h"
@@ -25,6 +26,13 @@ struct ClientLoad {
   std::uint64_t connections = 0;
   std::uint64_t commands = 0;  ///< Since the start.
   DurationHistogram command_seconds{std::chrono::microseconds{1}};
+};
+
+/// What the status shows of a port. It takes longer to collect than ClientLoad.
+struct ClientUsage {
+  std::map<std::string, std::uint64_t> commands{};   ///< By name.
+  std::map<std::string, std::uint64_t> errors{};     ///< By the code of the reply.
+  std::optional<std::int64_t> certificate_expiry{};  ///< In seconds since the Unix epoch.
 };
 
 class Links;
@@ -57,6 +65,7 @@ class ClientPort {
   /// the new settings on the node's thread.
   virtual Result<Task> prepare_reload(const Deployment& next) = 0;
   virtual ClientLoad load() const = 0;
+  virtual ClientUsage usage() const = 0;
   /// Takes a frame that is shaped like a heartbeat. Returns false if it is not for the port.
   virtual bool on_frame(PrincipalId from, ByteView frame) = 0;
   using Authorized = std::function<void(const UserVerdict& verdict)>;

@@ -156,6 +156,7 @@ void NodeHealth::ping(Time now) {
   if (++ticks_since_ping_ < ticks_between_pings(ready, peers.size())) return;
   ticks_since_ping_ = 0;
   links_.dial(peers);
+  probes_.on_pings_sent(now, peers);
   const auto stamp = static_cast<std::uint64_t>(now.time_since_epoch().count());
   peers.for_each([&](PrincipalId peer) {
     // Pings would otherwise pile up in the queue of a link that is down.
@@ -176,6 +177,7 @@ void NodeHealth::on_heartbeat(PrincipalId from, ByteView frame) {
            !driver_.rejected_peers().contains(from, route.id, now);
   };
   if (!heartbeat->is_reply) {
+    probes_.on_ping_received(now, from);
     HealthMessage reply{.to = from, .stamp = heartbeat->stamp, .is_reply = true};
     for (const Watched& watched : watched_) {
       if (listens_to(*watched.route)) reply.reports.push_back(watched.health.report(now));
@@ -185,6 +187,7 @@ void NodeHealth::on_heartbeat(PrincipalId from, ByteView frame) {
   }
   if (heartbeat->stamp > static_cast<std::uint64_t>(now.time_since_epoch().count())) return;
   const Time asked{Duration{static_cast<std::int64_t>(heartbeat->stamp)}};
+  probes_.on_reply(now, from, asked);
   for (InstanceReport& report : heartbeat->reports) {
     const auto found = std::find_if(watched_.begin(), watched_.end(), [&](const Watched& watched) {
       return watched.route->id == report.instance;
@@ -321,6 +324,16 @@ const InstanceHealth* NodeHealth::find(InstanceId instance) const {
   return nullptr;
 }
 
+std::size_t NodeHealth::wanted_members(InstanceId instance) const {
+  for (const Watched& watched : watched_) {
+    if (watched.route->id != instance) continue;
+    const std::optional<ReplicaStatus>& replica = watched.health.view().replica;
+    if (replica && !replica->wanted.empty()) return replica->wanted.size();
+    if (watched.has_master) return watched.route->membership->members.size();
+  }
+  return 0;
+}
+
 void NodeHealth::add_metrics(MetricsText& out) {
   using Verdict = InstanceHealth::Verdict;
   const Time now = SteadyClock::now();
@@ -339,11 +352,9 @@ void NodeHealth::add_metrics(MetricsText& out) {
   gauge("parley_members_available", "Members that answer this node and can vote.", false,
         [](const Watched&, const Verdict& verdict) { return verdict.available.size(); });
   gauge("parley_members_expected", "Members that the instance has when none has failed.", false,
-        [](const Watched& watched, const Verdict&) {
-          const InstanceHealth::View& view = watched.health.view();
-          std::size_t wanted = view.replica ? view.replica->wanted.size() : 0;
-          if (wanted == 0 && watched.has_master) wanted = watched.route->membership->members.size();
-          return std::max(view.membership->members.size(), wanted);
+        [this](const Watched& watched, const Verdict&) {
+          return std::max(watched.health.view().membership->members.size(),
+                          wanted_members(watched.route->id));
         });
   gauge("parley_has_leader", "1 while this node knows a leader that recently had a quorum.", true,
         [](const Watched&, const Verdict& verdict) { return verdict.leader.has_value(); });

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "apps/host/health/instance_health.h"
+#include "apps/host/health/peer_probes.h"
 #include "apps/host/node/driver.h"
 #include "apps/host/os/metrics.h"
 
@@ -36,6 +37,9 @@ class NodeHealth {
   std::string unready_because(std::optional<InstanceId> only = std::nullopt);
   /// Null if this node does not host the instance, or if the instance has no quorum to watch.
   const InstanceHealth* find(InstanceId instance) const;
+  /// Under a configuration master: how many members the object should have. Otherwise 0.
+  std::size_t wanted_members(InstanceId instance) const;
+  const PeerProbes& probes() const { return probes_; }
   void add_metrics(MetricsText& out);
 
  private:
@@ -73,6 +77,7 @@ class NodeHealth {
   Links& links_;
   LoopTimer tick_;
   std::vector<Watched> watched_;
+  PeerProbes probes_;
   std::function<bool(InstanceId)> is_spare_ = [](InstanceId) { return false; };
   bool running_ = false;
   std::uint32_t ticks_since_ping_ = 0;

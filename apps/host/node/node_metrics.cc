@@ -13,7 +13,9 @@
 #include "apps/host/languages/languages.h"
 #include "apps/host/node/disk_monitor.h"
 #include "apps/host/node/divergence_guard.h"
+#include "apps/host/node/failure_margin.h"
 #include "apps/host/node/node_health.h"
+#include "apps/host/node/node_reporter.h"
 #include "apps/host/node/node_service.h"
 #include "apps/host/node/recovery_monitor.h"
 #include "apps/host/node/reload_status.h"
@@ -21,6 +23,8 @@
 #include "apps/host/node/store_scrubber.h"
 #include "apps/host/node/stored_proofs.h"
 #include "apps/host/os/metrics.h"
+#include "apps/host/revision/revision_service.h"
+#include "apps/service/key_count.h"
 #include "core/kernel/kernel_notes.h"
 #include "core/objects/engine_notes.h"
 
@@ -48,6 +52,9 @@ void add_information(MetricsText& out, const Tables& tables, PrincipalId self,
             {{"node", tables.deployment.principals[self.value].name},
              {"deployment", tables.deployment.name}},
             1);
+  const PrincipalEntry& own = tables.deployment.principals[self.value];
+  out.gauge("parley_node_addresses_info", "The addresses of this node in the deployment.",
+            {{"link", own.address}, {"redis", own.resp}, {"http", own.metrics}}, 1);
   out.gauge(
       "parley_config_hash_info",
       "Digest of the deployment; nodes with different deployment files have different digests.",
@@ -227,6 +234,41 @@ void add_links(MetricsText& out, const Tables& tables, PrincipalId self, const L
   }
 }
 
+void add_peer_probes(MetricsText& out, const Tables& tables, const PeerProbes& probes) {
+  const std::vector<PrincipalEntry>& nodes = tables.deployment.principals;
+  auto times = probes.round_trips(SteadyClock::now());
+  std::erase_if(times, [&](const auto& entry) { return entry.first.value >= nodes.size(); });
+  if (times.size() > labelled_peers_max) return;
+  for (const auto& [peer, time] : times) {
+    out.gauge("parley_peer_reachable", "1 while the peer answers this node's pings.",
+              {{"peer", nodes[peer.value].name}}, time ? 1 : 0);
+  }
+  for (const auto& [peer, time] : times) {
+    if (!time) continue;
+    out.gauge("parley_peer_round_trip_seconds", "The smoothed time until the peer answers a ping.",
+              {{"peer", nodes[peer.value].name}}, std::chrono::duration<double>{*time}.count());
+  }
+}
+
+void add_object_figures(MetricsText& out, ObjectService& objects, const NodeHealth& health) {
+  const Tables& tables = objects.tables();
+  for (const InstanceRoute& route : tables.instances) {
+    const auto margin = failure_margin(tables, objects.self(), health, route.id);
+    if (!margin) continue;
+    out.gauge(
+        "parley_failures_tolerated",
+        "How many more nodes may fail before writes stop, as far as this node can tell.",
+        {{"instance", route.name}, {"assumes", margin->assumes_majorities ? "majorities" : ""}},
+        number(margin->failures));
+  }
+  for (const auto& supervisor : objects.supervisors()) {
+    const InstanceRoute& route = supervisor->route();
+    if (const auto keys = local_key_count(objects, route.id))
+      out.gauge("parley_kv_keys", "Keys in this node's replica.", {{"object", route.name}},
+                number(*keys));
+  }
+}
+
 }  // namespace
 
 std::string NodeService::metrics() const {
@@ -256,6 +298,10 @@ std::string NodeService::metrics() const {
   }
   add_notes(out, tables_, self_, driver);
   add_links(out, tables_, self_, links_);
+  add_peer_probes(out, tables_, health_.probes());
+  if (running_) add_object_figures(out, objects_.service(), health_);
+  if (reporter_ != nullptr && reporter_->revisions() != nullptr)
+    reporter_->revisions()->add_metrics(out);
   if (client_port_ != nullptr) client_port_->add_metrics(out);
   objects_.add_metrics(out);
   if (divergence_ != nullptr) divergence_->add_metrics(out);

@@ -4,17 +4,20 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/host/backup/backup_monitor.h"
 #include "apps/host/code/object_codes.h"
 #include "apps/host/dashboard/configuration.h"
 #include "apps/host/dashboard/resource_use.h"
 #include "apps/host/dashboard/status_json.h"
 #include "apps/host/dashboard/summary.h"
 #include "apps/host/node/disk_monitor.h"
+#include "apps/host/node/failure_margin.h"
 #include "apps/host/node/node_health.h"
 #include "apps/host/node/object_call.h"
 #include "apps/host/node/store_scrubber.h"
 #include "apps/host/revision/revision_service.h"
 #include "apps/service/comparison/state_comparison.h"
+#include "apps/service/key_count.h"
 #include "apps/service/object_service.h"
 #include "core/kernel/dapp_factory.h"
 #include "oracle/hierarchy/agent_machine.h"
@@ -125,6 +128,8 @@ void NodeReporter::on_round_done(const PrincipalSet& shown) {
     status.nodes.push_back(node == parts_.self ? dashboard::answered_with(report())
                                                : exchange_.status_of(node));
     status.nodes.back().name = name(node);
+    const PrincipalEntry& entry = tables.deployment.principals[node.value];
+    status.nodes.back().addresses = {entry.address, entry.resp, entry.metrics};
     if (was_removed(tables, parts_.health, node)) status.removed.push_back(name(node));
   });
   dashboard::summarize(status);
@@ -178,6 +183,8 @@ dashboard::NodeReport NodeReporter::report() const {
   if (const DiskMonitor* disk = parts_.service.disk())
     made.writes_refused_because = disk->writes_refused_because();
   if (revisions_ != nullptr) revisions_->add_to(made);
+  if (backup_ != nullptr) backup_->add_to(made);
+  add_connections(made);
   dashboard::read_resource_use(std::filesystem::path{tables.deployment.data_dir} / self, made);
   for (const InstanceRoute& route : tables.instances) {
     if (route.hosts.contains(parts_.self)) made.instances.push_back(view_of_instance(route));
@@ -190,11 +197,30 @@ dashboard::NodeReport NodeReporter::report() const {
   return made;
 }
 
+void NodeReporter::add_connections(dashboard::NodeReport& made) const {
+  for (const auto& [peer, time] : parts_.health.probes().round_trips(SteadyClock::now())) {
+    made.links.push_back(
+        {name(peer), time.has_value(), static_cast<std::uint64_t>(time.value_or(0s) / 1us)});
+  }
+  const std::int64_t now = std::chrono::system_clock::now().time_since_epoch() / 1s;
+  if (const TlsIdentity* const identity = parts_.links.tls().identity())
+    made.certificate_seconds_left["link"] = identity->expiry() - now;
+  if (client_port_ == nullptr) return;
+  ClientUsage usage = client_port_->usage();
+  if (usage.certificate_expiry)
+    made.certificate_seconds_left["Redis"] = *usage.certificate_expiry - now;
+  made.commands = std::move(usage.commands);
+  made.errors = std::move(usage.errors);
+  for (auto* counts : {&made.commands, &made.errors})
+    std::erase_if(*counts, [](const auto& entry) { return entry.second == 0; });
+}
+
 std::string NodeReporter::report_for_peer() const {
   dashboard::NodeReport made = report();
   std::string text = dashboard::encode_report(made);
   if (text.size() + report_framing_size <= parts_.tables.deployment.limits.frame_bytes) return text;
   made.events.clear();
+  made.commands.clear();
   made.load = {};
   return dashboard::encode_report(made);
 }
@@ -233,6 +259,8 @@ dashboard::InstanceView NodeReporter::view_of_instance(const InstanceRoute& rout
   if (parts_.tables.deployment.object(route.id) != nullptr && route.hosts.contains(parts_.self)) {
     view.comparison = comparison_view(parts_.objects, route.id);
     view.upgrade = parts_.service.codes()->upgrade_of(route.id);
+    if (const auto keys = local_key_count(parts_.objects, route.id))
+      view.keys = static_cast<std::int64_t>(*keys);
     const ObjectStatus status = parts_.objects.status(route.id);
     if (status.memory_used && status.memory_quota > 0) {
       view.quota_bytes = status.memory_quota;
@@ -257,6 +285,12 @@ void NodeReporter::add_quorum(const InstanceRoute& route, dashboard::InstanceVie
   }
   view.available = verdict.has_quorum && health->view().available;
   view.leads = verdict.is_leader;
+  if (const auto margin = failure_margin(parts_.tables, parts_.self, parts_.health, route.id)) {
+    view.tolerance = {static_cast<std::int64_t>(margin->failures), margin->assumes_majorities,
+                      margin->limited_by};
+    view.vacancies = margin->vacancies;
+    margin->relies_on.for_each([&](PrincipalId node) { view.relies_on.push_back(name(node)); });
+  }
   if (verdict.leader) view.term = verdict.leader->term;
   if (verdict.leader) view.leader = name(verdict.leader->node);
   for (const auto& [peer, lag] : verdict.follower_lag) view.follower_lag[name(peer)] = lag;

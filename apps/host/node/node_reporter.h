@@ -30,7 +30,7 @@ class NodeReporter {
     Links& links;
     const NodeHealth& health;
     const NodeService& service;
-    const ObjectService& objects;
+    ObjectService& objects;
     const ProcessFacts& process;
   };
 
@@ -44,6 +44,9 @@ class NodeReporter {
   void tell_of(const StoreScrubber& scrubber) { scrubber_ = &scrubber; }
   void tell_of(revision::RevisionService& revisions) { revisions_ = &revisions; }
   void tell_of(const ClientPort* port) { client_port_ = port; }
+  void tell_of(const BackupMonitor& backup) { backup_ = &backup; }
+  /// Null if the node follows no revisions.
+  const revision::RevisionService* revisions() const { return revisions_; }
 
  private:
   using Time = SteadyClock::time_point;
@@ -53,6 +56,7 @@ class NodeReporter {
   void on_round_done(const PrincipalSet& shown);
   PrincipalSet shown_nodes() const;
   dashboard::NodeReport report() const;
+  void add_connections(dashboard::NodeReport& made) const;
   std::string report_for_peer() const;
   dashboard::InstanceView view_of_instance(const InstanceRoute& route) const;
   void add_quorum(const InstanceRoute& route, dashboard::InstanceView& view) const;
@@ -62,6 +66,7 @@ class NodeReporter {
   const ClientPort* client_port_ = nullptr;
   const StoreScrubber* scrubber_ = nullptr;
   revision::RevisionService* revisions_ = nullptr;
+  const BackupMonitor* backup_ = nullptr;
   Time started_{};
   dashboard::LoadHistory load_;
   LoopTimer sample_timer_;

@@ -237,6 +237,7 @@ void NodeRuntime::boot(Boot boot) {
   divergence_->start();
   backup_ = std::make_shared<BackupMonitor>(objects_->service(), *health_);
   service_->tell_of(*backup_);
+  reporter_->tell_of(*backup_);
   if (const Status follows = follow_revisions(); !follows) return finish(follows);
   reporter_->start(client_port_.get());
   tick_.start_after(tick_interval);

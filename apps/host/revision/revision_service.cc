@@ -3,6 +3,7 @@
 
 #include "apps/host/dashboard/resource_use.h"
 #include "apps/host/os/log.h"
+#include "apps/host/os/metrics.h"
 #include "apps/host/revision/registry_frames.h"
 #include "apps/host/revision/revision_file.h"
 #include "apps/service/object_service.h"
@@ -118,6 +119,21 @@ void RevisionService::add_to(dashboard::NodeReport& report) {
   report.revision = progress.revision->number;
   report.change = change_in_words(*progress.revision);
   report.revision_refused = !progress.problem.empty();
+}
+
+void RevisionService::add_metrics(MetricsText& out) const {
+  const ChangeProgress progress = reconciler_.progress();
+  const Revision none;
+  const Revision& current = progress.revision == nullptr ? none : *progress.revision;
+  out.gauge("parley_apply_revision",
+            "The latest revision of the deployment; 0 before the first apply.", {},
+            static_cast<double>(current.number));
+  out.gauge("parley_apply_steps_remaining", "Steps that the running apply has not finished.", {},
+            current.step() == nullptr
+                ? 0
+                : static_cast<double>(current.steps.size() - current.steps_done));
+  out.gauge("parley_apply_refused", "1 while this node cannot run the latest revision.", {},
+            progress.problem.empty() ? 0 : 1);
 }
 
 ChangeView RevisionService::view() {

@@ -13,6 +13,7 @@
 
 namespace parley {
 class Links;
+class MetricsText;
 namespace dashboard {
 struct NodeReport;
 }  // namespace dashboard
@@ -41,6 +42,7 @@ class RevisionService final : private ReconcilerHost {
   /// Whether the change in progress has added the instance, and still waits for nodes to start it.
   bool is_starting(InstanceId instance) const;
   void add_to(dashboard::NodeReport& report);
+  void add_metrics(MetricsText& out) const;
 
  private:
   using Planning = std::function<Result<ChangePlan>(const Revision& current, const Survey& survey,

@@ -38,7 +38,11 @@ class PortMetrics {
   std::uint64_t errors_total() const;
   std::uint64_t errors(ErrorKind kind) const { return errors_.at(static_cast<std::size_t>(kind)); }
 
-  void add_to(MetricsText& out, std::size_t connections) const;
+  std::map<std::string, std::uint64_t> commands_by_name() const;
+  /// Only well-known codes are kept apart, because a script can put stored data into a code.
+  static std::map<std::string, std::uint64_t> errors_by_code(const CommandStatistics& statistics);
+
+  void add_to(MetricsText& out, std::size_t connections, const CommandStatistics& statistics) const;
 
  private:
   const DataCommands& commands_;

@@ -125,7 +125,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
   }
 
   void add_metrics(MetricsText& out) const override {
-    metrics_.add_to(out, connections_.size());
+    metrics_.add_to(out, connections_.size(), statistics);
     buffers_.add_metrics(out);
     if (!tls_) return;
     out.gauge("parley_resp_certificate_expiry_timestamp_seconds",
@@ -146,6 +146,11 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
 
   ClientLoad load() const override {
     return {connections_.size(), metrics_.commands_total(), metrics_.call_seconds()};
+  }
+
+  ClientUsage usage() const override {
+    return {metrics_.commands_by_name(), PortMetrics::errors_by_code(statistics),
+            tls_ ? std::optional{tls_->expiry()} : std::nullopt};
   }
 
   bool on_frame(PrincipalId from, ByteView frame) override { return peers_.on_frame(from, frame); }

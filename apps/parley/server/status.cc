@@ -63,7 +63,7 @@ void add_status(CLI::App& app, Action& action) {
       app.add_subcommand("status", "Print the health, leaders and load of a running deployment");
   verb->footer(
       "Examples:\n  parley status configs/kv.toml\n  parley status configs/kv.toml --watch\n\n"
-      "Exit codes: 0 every node is ready, 1 some node is not ready or does not answer,\n"
+      "Exit codes: 0 healthy, 1 degraded, for example because a node is not ready,\n"
       "3 the checked nodes are ready but the deployment has more than 32, 69 no node answers or\n"
       "an object or program cannot be served, 78 the deployment file is invalid.");
   auto options = std::make_shared<StatusOptions>();

@@ -132,6 +132,11 @@ ClusterStatus query_status(const Deployment& deployment) {
   }
   for (auto& [node, answer] : pending) add_answer(status, name(node), answer.get());
 
+  for (NodeStatus& node : status.nodes) {
+    const auto entry = std::ranges::find(deployment.principals, node.name, &PrincipalEntry::name);
+    if (node.addresses.link.empty() && entry != deployment.principals.end())
+      node.addresses = {entry->address, entry->resp, entry->metrics};
+  }
   std::ranges::stable_sort(status.nodes, {}, [&](const NodeStatus& node) {
     return std::ranges::find(deployment.principals, node.name, &PrincipalEntry::name);
   });

@@ -8,6 +8,7 @@
 #include <ctime>
 
 #include "apps/host/dashboard/status_json.h"
+#include "apps/host/dashboard/summary.h"
 #include "core/text/text.h"
 
 namespace parley {
@@ -20,6 +21,7 @@ using TextRow = std::vector<std::string>;
 
 constexpr std::size_t printed_events_max = 8;
 constexpr std::size_t printed_names_max = 5;
+constexpr std::size_t printed_counts_max = 8;
 
 /// The first row is the heading. A table without other rows is left out.
 std::string aligned(const std::vector<TextRow>& rows) {
@@ -65,6 +67,13 @@ std::string latest_latency(const std::vector<std::uint64_t>& series_us) {
   return fmt::format("{:.2f} ms", static_cast<double>(series_us.back()) / 1000);
 }
 
+std::string rounded_seconds(std::uint64_t seconds) {
+  if (seconds < 120) return fmt::format("{} s", seconds);
+  if (seconds < 7'200) return fmt::format("{} min", seconds / 60);
+  if (seconds < 172'800) return fmt::format("{} h", seconds / 3'600);
+  return fmt::format("{} days", seconds / 86'400);
+}
+
 TextRow node_row(const ClusterStatus& status, const NodeStatus& node) {
   TextRow row{node.name, dashboard::word_of(node.state)};
   if (!node.answers()) return row;
@@ -79,24 +88,89 @@ TextRow node_row(const ClusterStatus& status, const NodeStatus& node) {
     const auto behind = instance->follower_lag.find(node.name);
     if (behind != instance->follower_lag.end()) lag = std::max(lag.value_or(0), behind->second);
   }
-  row.insert(
-      row.end(),
-      {comma_list(roles), lag ? std::to_string(*lag) : "-",
-       report.serves_clients ? latest_count(report.load.commands_per_second) : "-",
-       latest_latency(report.load.command_p99_us), rounded_bytes(report.memory_resident_bytes),
-       rounded_bytes(report.data_bytes), rounded_bytes(report.disk_free_bytes)});
+  row.insert(row.end(),
+             {comma_list(roles), lag ? std::to_string(*lag) : "-",
+              report.serves_clients ? latest_count(report.load.commands_per_second) : "-",
+              latest_latency(report.load.command_p99_us),
+              rounded_bytes(report.memory_resident_bytes), rounded_bytes(report.data_bytes),
+              rounded_bytes(report.disk_free_bytes), latest_latency(report.load.sync_p99_us)});
   return row;
 }
 
 std::string nodes_text(const ClusterStatus& status) {
-  std::vector<TextRow> rows{
-      {"NODE", "STATE", "ROLE", "LAG", "COMMANDS/S", "P99", "MEMORY", "DATA", "DISK FREE"}};
+  std::vector<TextRow> rows{{"NODE", "STATE", "ROLE", "LAG", "COMMANDS/S", "P99", "MEMORY", "DATA",
+                             "DISK FREE", "SYNC P99"}};
   std::string reasons;
   for (const NodeStatus& node : status.nodes) {
     rows.push_back(node_row(status, node));
     if (!node.reason.empty()) reasons += printable(node.name + ": " + node.reason) + '\n';
   }
   return aligned(rows) + (reasons.empty() ? "" : '\n' + reasons);
+}
+
+/// Silent peers come first, and then the slowest, because a long list is cut short.
+std::string round_trips_text(std::vector<dashboard::PeerLink> links) {
+  std::ranges::stable_sort(links, std::greater<>{}, [](const dashboard::PeerLink& link) {
+    return std::pair{!link.answers, link.round_trip_us};
+  });
+  std::vector<std::string> words;
+  words.reserve(links.size());
+  for (const dashboard::PeerLink& link : links) {
+    words.push_back(link.peer + ' ' +
+                    (link.answers ? latest_latency({link.round_trip_us}) : "no answer"));
+  }
+  return short_list(words);
+}
+
+std::string connections_text(const ClusterStatus& status) {
+  std::vector<TextRow> rows{{"NODE", "LINK", "REDIS", "HTTP", "ROUND TRIPS"}};
+  std::vector<TextRow> certificates{{"NODE", "CERTIFICATE", "EXPIRES IN"}};
+  for (const NodeStatus& node : status.nodes) {
+    TextRow& row = rows.emplace_back(
+        TextRow{node.name, node.addresses.link, node.addresses.redis, node.addresses.http});
+    std::ranges::replace(row, std::string{}, std::string{"-"});
+    if (!node.answers() || !node.report) continue;
+    row.push_back(round_trips_text(node.report->links));
+    for (const auto& [use, seconds] : node.report->certificate_seconds_left) {
+      certificates.push_back(
+          {node.name, use,
+           seconds <= 0 ? "expired" : rounded_seconds(static_cast<std::uint64_t>(seconds))});
+    }
+  }
+  return aligned(rows) + aligned(certificates);
+}
+
+/// The most frequent names, summed over the nodes that answer.
+std::string counts_text(const ClusterStatus& status, const char* title,
+                        std::map<std::string, std::uint64_t> dashboard::NodeReport::*counts) {
+  std::map<std::string, std::uint64_t> sums;
+  for (const NodeStatus& node : status.nodes) {
+    if (!node.answers() || !node.report) continue;
+    for (const auto& [name, count] : (*node.report).*counts) sums[name] += count;
+  }
+  std::multimap<std::uint64_t, std::string, std::greater<>> ranked;
+  for (const auto& [name, count] : sums) ranked.emplace(count, name);
+  std::vector<std::string> words;
+  for (const auto& [count, name] : ranked) {
+    if (words.size() < printed_counts_max) words.push_back(fmt::format("{} {}", name, count));
+  }
+  if (ranked.size() > words.size()) words.emplace_back("...");
+  return words.empty() ? ""
+                       : fmt::format("\n{} since the nodes started: {}\n", title,
+                                     printable(comma_list(words)));
+}
+
+std::string latest_backup_text(const ClusterStatus& status, const std::string& object) {
+  std::map<std::uint64_t, std::string> nodes_by_age;
+  for (const NodeStatus& node : status.nodes) {
+    if (!node.answers() || !node.report) continue;
+    for (const dashboard::BackupAge& backup : node.report->backups) {
+      if (backup.object == object && backup.exists)
+        nodes_by_age.emplace(backup.age_seconds, node.name);
+    }
+  }
+  if (nodes_by_age.empty()) return "-";
+  return rounded_seconds(nodes_by_age.begin()->first) + " old, on " + nodes_by_age.begin()->second;
 }
 
 /// Whether a program can make progress depends on its roles, which the nodes do not assess.
@@ -106,7 +180,8 @@ const char* availability_of(const InstanceStatus& instance) {
 }
 
 std::string instances_text(const ClusterStatus& status) {
-  std::vector<TextRow> rows{{"INSTANCE", "KIND", "STATE", "LEADER", "QUOTA", "PLUGINS"}};
+  std::vector<TextRow> rows{
+      {"INSTANCE", "KIND", "STATE", "LEADER", "TOLERATES", "KEYS", "QUOTA", "BACKUP", "PLUGINS"}};
   std::vector<TextRow> comparisons{{"OBJECT", "COMPARED", "REPLICAS"}};
   std::vector<TextRow> firings{{"INSTANCE", "TRANSITION", "FIRINGS"}};
   std::vector<TextRow> groups{{"HIERARCHY", "LEVEL", "GROUP", "MEMBERS (LEADER FIRST)"}};
@@ -115,9 +190,12 @@ std::string instances_text(const ClusterStatus& status) {
         rounded_bytes(instance.quota_used_bytes) + " of " + rounded_bytes(instance.quota_bytes);
     rows.push_back({instance.name, instance.kind, availability_of(instance),
                     instance.leader.empty() ? "-" : instance.leader,
-                    instance.quota_bytes == 0 ? "-" : quota, comma_list(instance.plugins)});
+                    dashboard::tolerance_in_words(instance.tolerance),
+                    instance.keys < 0 ? "-" : std::to_string(instance.keys),
+                    instance.quota_bytes == 0 ? "-" : quota,
+                    latest_backup_text(status, instance.name), comma_list(instance.plugins)});
     if (const dashboard::Comparison& latest = instance.comparison; !latest.outcome.empty()) {
-      const std::string age = fmt::format("{} s ago", latest.age_seconds);
+      const std::string age = rounded_seconds(latest.age_seconds) + " ago";
       comparisons.push_back({instance.name, latest.position == 0 ? "-" : age, latest.summary});
     }
     for (const dashboard::Firings& fired : instance.firings) {
@@ -199,8 +277,10 @@ std::string status_text(const ClusterStatus& status) {
                      '\n';
   for (const std::string& warning : status.warnings)
     text += "warning: " + printable(warning) + '\n';
-  return text + nodes_text(status) + instances_text(status) + routes_text(status) +
-         plugins_text(status) + events_text(status);
+  return text + nodes_text(status) + instances_text(status) +
+         counts_text(status, "Commands", &dashboard::NodeReport::commands) +
+         counts_text(status, "Errors", &dashboard::NodeReport::errors) + connections_text(status) +
+         routes_text(status) + plugins_text(status) + events_text(status);
 }
 
 }  // namespace parley

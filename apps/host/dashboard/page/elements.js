@@ -2,6 +2,7 @@
 //
 // Builds the page's elements. Strings only ever become text nodes, so a name or a log message
 // cannot add markup.
+import { count } from './format.js';
 
 /** @typedef {Node | string} Child */
 /** @typedef {'good' | 'warn' | 'bad' | 'accent' | 'plain'} Tone */
@@ -60,6 +61,14 @@ export function meter(tone, fraction) {
   const filled = element('span', '');
   filled.style.width = `${Math.ceil(100 * Math.min(fraction, 1))}%`;
   return element('span', `meter ${tone}`, filled);
+}
+
+/** @param {Tone} tone @param {[string, number][]} counts By name. */
+export function countBars(tone, counts) {
+  const most = Math.max(1, ...counts.map(([, value]) => value));
+  return element('div', 'firings', ...counts.flatMap(([name, value]) => [
+    element('span', '', name), meter(tone, value / most), element('span', 'number', count(value)),
+  ]));
 }
 
 /**

@@ -2,8 +2,9 @@
 //
 // One card per object or program: its leader and quota, the firings of its transitions, and the
 // groups of its hierarchy.
-import { badge, code, element, meter, muted, usage } from './elements.js';
-import { bytes, count } from './format.js';
+import { badge, code, countBars, element, muted, usage } from './elements.js';
+import { bytes, count, duration } from './format.js';
+import { freshReport } from './nodes.js';
 
 /** @import { ClusterStatus, Group, GroupMember, InstanceStatus } from '../status' */
 /** @import { Child } from './elements.js' */
@@ -11,14 +12,9 @@ import { bytes, count } from './format.js';
 /** @param {InstanceStatus} instance @returns {Child[]} */
 function firingBars({ firings }) {
   if (firings.length === 0) return [];
-  const most = Math.max(1, ...firings.map((fired) => fired.count));
   return [
     element('h3', '', 'Firings per transition, on the nodes that answer, since each started'),
-    element('div', 'firings', ...firings.flatMap((fired) => [
-      element('span', '', fired.transition),
-      meter('accent', fired.count / most),
-      element('span', 'number', count(fired.count)),
-    ])),
+    countBars('accent', firings.map((fired) => [fired.transition, fired.count])),
   ];
 }
 
@@ -66,8 +62,27 @@ function hierarchyBoxes(status, { groups }) {
 /** @param {InstanceStatus} instance @returns {Child[]} */
 function comparisonLine({ comparison: { outcome, summary, position, age_seconds: age } }) {
   if (outcome === '') return [];
-  const when = position === 0 ? '' : ` (${age} s ago)`;
+  const when = position === 0 ? '' : ` (${duration(age)} ago)`;
   return [element('p', 'caption', `Replicas: ${summary}${when}`)];
+}
+
+/** @param {ClusterStatus} status @param {InstanceStatus} instance @returns {Child[]} */
+function backupLine({ nodes }, { name, kind }) {
+  if (kind !== 'object') return [];
+  const ages = nodes.flatMap((node) => (freshReport(node)?.backups ?? [])
+    .filter(({ object, exists }) => object === name && exists)
+    .map(({ age_seconds: age }) => `${duration(age)} old on ${node.name}`));
+  return [element('p', 'caption', `Continuous backup: ${ages.join(', ') || 'none reported'}`)];
+}
+
+/** @param {InstanceStatus} instance @returns {Child[]} */
+function toleranceBadge({ available, tolerance }) {
+  const { failures, assumes_majorities: assumes, limited_by: limit } = tolerance;
+  if (!available || failures < 0) return [];
+  const text = `tolerates ${failures || 'no'} failure${failures > 1 ? 's' : ''}`;
+  return [badge(failures > 0 ? 'good' : 'warn', text),
+    ...(assumes && failures > 0 ? [muted('if it uses majorities')] : []),
+    ...(limit === '' ? [] : [muted(`limited by ${limit}`)])];
 }
 
 /** @param {ClusterStatus} status @param {InstanceStatus} instance */
@@ -79,15 +94,17 @@ export function instanceCard(status, instance) {
   const state = status.health === 'stale' ? badge('plain', 'unknown')
     : instance.available ? badge('good', yes) : badge('bad', no);
   const heading = element('div', 'row',
-    element('h2', '', muted(`${instance.kind} `), instance.name), state);
+    element('h2', '', muted(`${instance.kind} `), instance.name), state,
+    ...toleranceBadge(instance));
   if (instance.leader !== '') {
     heading.append(badge('accent', `leader ${instance.leader}`), muted(`term ${instance.term}`));
   }
   heading.append(...instance.plugins.map(code));
+  if (instance.keys >= 0) heading.append(muted(`Keys: ${count(instance.keys)}`));
   if (quota > 0) {
     const text = [muted('Memory quota: '), bytes(used), muted(` of ${bytes(quota)}`)];
     heading.append(element('div', 'quota', usage(text, used / quota)));
   }
-  return element('div', 'card', heading, ...comparisonLine(instance), ...firingBars(instance),
-    ...hierarchyBoxes(status, instance));
+  return element('div', 'card', heading, ...comparisonLine(instance),
+    ...backupLine(status, instance), ...firingBars(instance), ...hierarchyBoxes(status, instance));
 }

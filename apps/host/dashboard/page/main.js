@@ -7,7 +7,8 @@ import { eventsTable, pluginsTable, routesTable } from './details.js';
 import { byId, element, show } from './elements.js';
 import { duration } from './format.js';
 import { instanceCard } from './instances.js';
-import { nodesTable } from './nodes.js';
+import { nodesTable, servesClients } from './nodes.js';
+import { frequentNames, linksTable } from './traffic.js';
 
 /** @import { ClusterStatus } from '../status' */
 /** @import { Tone } from './elements.js' */
@@ -61,7 +62,7 @@ function outdated(status) {
     })),
     instances: status.instances.map((instance) => ({
       ...instance, available: false, leader: '', follower_lag: {}, quota_bytes: 0, firings: [],
-      groups: [],
+      groups: [], keys: -1,
     })),
   };
 }
@@ -88,6 +89,10 @@ function draw() {
     ...status.warnings.map((warning) => banner('warn', 'Warning', warning)));
   show('nodes', nodesTable(status));
   show('instances', ...status.instances.map((instance) => instanceCard(status, instance)));
+  byId('traffic').hidden = !servesClients(status);
+  show('commands', frequentNames(status, 'commands'));
+  show('errors', frequentNames(status, 'errors'));
+  show('links', linksTable(status));
   show('routes', routesTable(status));
   show('events', eventsTable(status));
   show('plugins', pluginsTable(status));

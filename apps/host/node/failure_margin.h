@@ -1,0 +1,27 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// How many more nodes may fail at once, whichever they are, before an object stops taking writes.
+// A node counts only the members that it reaches itself, because it may have to become the leader.
+// The figure of the cluster is therefore the least among the nodes that have a quorum.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "apps/host/node/node_health.h"
+
+namespace parley {
+
+struct FailureMargin {
+  std::size_t failures = 0;
+  bool assumes_majorities = false;  ///< The backend does not state its quorums.
+  std::string limited_by{};         ///< What tolerates fewer failures than the members do.
+  PrincipalSet relies_on{};         ///< The nodes that were counted as working.
+  std::size_t vacancies = 0;        ///< How many members the object has fewer than it should.
+};
+
+/// Nullopt unless the instance is an object, and `self` is one of its members or gateways.
+std::optional<FailureMargin> failure_margin(const Tables& tables, PrincipalId self,
+                                            const NodeHealth& health, InstanceId instance);
+
+}  // namespace parley
