@@ -3,16 +3,23 @@
 
 #include <algorithm>
 
+#include "apps/text/encoding.h"
+
 namespace parley {
 
 Scanner::Scanner(std::string_view text, Diagnostics& diagnostics, std::string_view code_too_long,
-                 std::uint32_t source)
+                 std::string_view code_unknown, std::uint32_t source)
     : text_(text), diagnostics_(diagnostics), source_(source) {
   if (text_.size() > source_size_max) {
     diagnostics_.error(
         code_too_long, {.source = source},
         "expected a source of at most 256 KiB, found " + std::to_string(text_.size()) + " bytes");
     text_ = {};
+  }
+  if (std::string fault = encoding_fault(text_); !fault.empty()) {
+    diagnostics_.error(code_unknown, {.source = source}, std::move(fault));
+    text_ = {};
+    after_unknown_ = true;
   }
   if (text_.starts_with("\xEF\xBB\xBF")) at_ = 3;  // The byte order mark of some editors.
 }

@@ -16,10 +16,10 @@ namespace parley {
 
 class Scanner {
  protected:
-  /// A source that is too long is reported, and read as if it were empty.
+  /// A source that is too long or not UTF-8 is reported, and read as if it were empty.
   /// `source`: its number in places.
   Scanner(std::string_view text, Diagnostics& diagnostics, std::string_view code_too_long,
-          std::uint32_t source = 0);
+          std::string_view code_unknown, std::uint32_t source = 0);
 
   static bool is_letter(char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || c == '_';

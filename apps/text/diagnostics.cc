@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "apps/text/encoding.h"
 #include "apps/text/json_writer.h"
 
 namespace parley {
@@ -81,7 +82,7 @@ std::string diagnostics_json(std::span<const Diagnostic> sorted,
       json.end_object();
     }
     json.end_array();
-    json.key("notes").texts(diagnostic.notes);
+    json.key("notes").texts(with_character_note(diagnostic, sources).notes);
     json.key("help").texts(diagnostic.help);
     json.end_object();
   }

@@ -5,6 +5,7 @@
 #include <map>
 
 #include "apps/text/diagnostics.h"
+#include "apps/text/encoding.h"
 #include "apps/text/quantity.h"
 #include "core/text/text.h"
 
@@ -19,17 +20,6 @@ struct ShownLine {
   std::string text;
   std::vector<std::size_t> cells;  ///< Screen column of each code point; one more for the end.
 };
-
-std::string_view line_of(std::string_view text, std::uint32_t number) {
-  for (std::uint32_t at = 1; at < number; ++at) {
-    const std::size_t end = text.find('\n');
-    if (end == std::string_view::npos) return {};
-    text.remove_prefix(end + 1);
-  }
-  text = text.substr(0, text.find('\n'));
-  if (!text.empty() && text.back() == '\r') text.remove_suffix(1);
-  return text;
-}
 
 ShownLine shown_line(std::string_view line, std::size_t caret) {
   // The window: all of an ordinary line, the surroundings of the caret in a long one.
@@ -131,7 +121,7 @@ class Renderer {
   }
 
   void render_line(std::uint32_t source, std::uint32_t number, const std::vector<Marker>& markers) {
-    const std::string_view line = line_of(sources_[source].text, number);
+    const std::string_view line = numbered_line(sources_[source].text, number);
     const ShownLine shown = shown_line(line, markers.front().label->span.begin.column);
     const std::string digits = std::to_string(number);
     out_ += std::string(gutter_ - digits.size(), ' ') + digits + " | " + shown.text + '\n';
@@ -181,7 +171,7 @@ std::string render_diagnostics(std::span<const Diagnostic> sorted,
   if (sorted.empty()) return {};
   Renderer renderer{sources};
   for (const Diagnostic& diagnostic : sorted.first(std::min(shown_max, sorted.size()))) {
-    renderer.render(diagnostic);
+    renderer.render(with_character_note(diagnostic, sources));
   }
   const auto errors = static_cast<std::size_t>(std::count_if(
       sorted.begin(), sorted.end(),

@@ -9,6 +9,7 @@
 #include <cstring>
 #include <fstream>
 
+#include "apps/text/encoding.h"
 #include "core/text/text.h"
 
 namespace parley {
@@ -54,6 +55,9 @@ Result<std::string> read_password_file(const std::string& file, const char* sett
   std::ifstream in{file, std::ios::binary};
   std::string password;
   std::getline(in, password);
+  if (const std::string fault = encoding_fault(password); !fault.empty()) {
+    return Error{ErrorCode::Configuration, place + file + ": " + fault};
+  }
   if (password.starts_with("\xEF\xBB\xBF")) password.erase(0, 3);  // A byte order mark.
   if (!password.empty() && password.back() == '\r') password.pop_back();
   if (!password.empty() && password.size() <= password_max) return password;

@@ -7,6 +7,7 @@
 #include <sstream>
 
 #include "apps/host/deployment/codes.h"
+#include "apps/text/encoding.h"
 #include "core/base/limits.h"
 
 namespace parley {
@@ -119,6 +120,10 @@ bool fits(std::string_view text, Diagnostics& diagnostics) {
     diagnostics.error(codes::file_too_large, {},
                       "expected a file of at most " + std::to_string(limits::toml_size_max >> 20) +
                           " MiB, found " + std::to_string(text.size()) + " bytes");
+    return false;
+  }
+  if (std::string fault = encoding_fault(text); !fault.empty()) {
+    diagnostics.error(codes::syntax, {}, std::move(fault));
     return false;
   }
   if (const std::uint32_t line = line_too_deep(text); line != 0) {

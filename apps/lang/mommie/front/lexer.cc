@@ -33,10 +33,10 @@ constexpr std::array<Foreign, 9> foreign_signs = {{{"&&", "AND"},
 class Lexer : Scanner {
  public:
   Lexer(const SourceText& source, Diagnostics& diagnostics, std::uint32_t number)
-      : Scanner(source.text, diagnostics, "M0001", number) {}
+      : Scanner(source.text, diagnostics, "M0001", "M0005", number) {}
 
   Lexer(std::string_view text, std::size_t from, const SourceSpan& place, Diagnostics& diagnostics)
-      : Scanner(text, diagnostics, "M0001", place.source), is_block_(true) {
+      : Scanner(text, diagnostics, "M0001", "M0005", place.source), is_block_(true) {
     at_ = from;
     place_ = place.begin;
     line_has_token_ = true;
@@ -44,7 +44,7 @@ class Lexer : Scanner {
 
   Lexer(const SourceText& source, const std::vector<std::string>& ado_keywords,
         Diagnostics& diagnostics)
-      : Scanner(source.text, diagnostics, "M0001"), ado_keywords_(&ado_keywords) {}
+      : Scanner(source.text, diagnostics, "M0001", "M0005"), ado_keywords_(&ado_keywords) {}
 
   TokenList run() {
     while (at_ < text_.size() && !(is_block_ && braces_ == 0 && text_[at_] == '}')) next();

@@ -91,7 +91,7 @@ constexpr std::string_view file_pragma = "#pragma pl file \"";
 class Lexer : Scanner {
  public:
   Lexer(const SourceText& source, Diagnostics& diagnostics, std::uint32_t number)
-      : Scanner(source.text, diagnostics, "P0107", number) {}
+      : Scanner(source.text, diagnostics, "P0107", "P0102", number) {}
 
   Tokens run() {
     while (at_ < text_.size()) next();
