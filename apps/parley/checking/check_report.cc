@@ -433,7 +433,9 @@ const char* CheckReport::verdict() const {
 
 std::string as_text(const CheckReport& report, bool counts) {
   const Report& found = report.found;
-  std::string text = fmt::format("test {} of {}\n", report.test, report.program);
+  const std::string_view verdict = report.verdict();
+  std::string text = fmt::format("test {} of {}: {}\n", report.test, report.program,
+                                 verdict == "expected" ? "passes" : verdict);
   if (found.initial_states == 0 && !found.limits_hit.empty()) {
     return fmt::format("{}undecided: limit reached ({}) before the first state was explored\n",
                        report.test.empty() ? "" : text, fmt::join(found.limits_hit, ", "));

@@ -100,10 +100,11 @@ std::string as_text(const ExploreReport& report) {
                   quantity(found.messages, "distinct message"), quantity(found.frontier, "state"));
   text += fmt::format("  {:.2f} s, {:.0f} states per second, {} MiB\n", report.seconds,
                       report.states_per_second(), found.memory_bytes >> 20);
-  if (found.counterexample) return text + story_as_text(*found.counterexample);
-  if (found.exhausted()) return text + "no violation: every behaviour was explored\n";
-  return text + fmt::format("undecided: bounds were hit ({}); no violation so far\n",
-                            joined(found.bounds_hit));
+  if (found.counterexample) return story_as_text(*found.counterexample) + text;
+  if (found.exhausted()) return "no violation: every behaviour was explored\n" + text;
+  return fmt::format("undecided: bounds were hit ({}); no violation so far\n",
+                     joined(found.bounds_hit)) +
+         text;
 }
 
 std::string as_json(const ExploreReport& report) {

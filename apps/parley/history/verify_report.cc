@@ -230,10 +230,11 @@ std::string as_text(const VerifyReport& report) {
       quantity(report.history.operations.size(), "operation"),
       quantity(counts.processes, "process", "processes"), counts.unknown, report.history.failed);
   if (judgement.stopped_by == stopped_by_empty_history) {
-    return text + (report.history.events == 0
-                       ? "undecided: the history is empty, so nothing was checked\n"
-                       : "undecided: no client operation completed with 'ok', so the history is as "
-                         "good as empty and nothing was checked\n");
+    return (report.history.events == 0
+                ? "undecided: the history is empty, so nothing was checked\n"
+                : "undecided: no client operation completed with 'ok', so the history is as "
+                  "good as empty and nothing was checked\n") +
+           text;
   }
   text += fmt::format("  model {}, {} checked independently, {}, {:.2f} s\n",
                       name_of(report.problem.model), quantity(judgement.partitions, "partition"),
@@ -242,13 +243,14 @@ std::string as_text(const VerifyReport& report) {
     text += fmt::format("  {} partitions are violated; the earliest is shown\n",
                         judgement.partitions_violated);
   }
-  if (judgement.counterexample) return text + as_text(report, *judgement.counterexample);
+  if (judgement.counterexample) return as_text(report, *judgement.counterexample) + text;
   if (judgement.verdict == Verdict::Undecided) {
-    return text + fmt::format("undecided: limit reached ({}) in {} of {}; no violation so far\n",
-                              judgement.stopped_by, judgement.partitions_undecided,
-                              quantity(judgement.partitions, "partition"));
+    return fmt::format("undecided: limit reached ({}) in {} of {}; no violation so far\n",
+                       judgement.stopped_by, judgement.partitions_undecided,
+                       quantity(judgement.partitions, "partition")) +
+           text;
   }
-  return text + "linearizable: an order was found for every partition\n";
+  return "linearizable: an order was found for every partition\n" + text;
 }
 
 std::string as_json(const VerifyReport& report) {

@@ -104,12 +104,6 @@ void print_finding(const TraceFinding& found) {
 }
 
 void print_words(const TraceReport& report, std::size_t files_count, double seconds) {
-  for (const TraceFinding& found : report.findings) print_finding(found);
-  for (const std::string& why : report.unchecked) fmt::print("not checked: {}\n", printable(why));
-  for (const std::string& why : report.invariants_unchecked) {
-    fmt::print("not checked: {}\n", printable(why));
-  }
-  for (const std::string& file : report.torn) fmt::print("{}: the last event is truncated\n", file);
   fmt::print("{} of {} in {:.2f} s", quantity(report.events, "event"),
              quantity(files_count, "trace"), seconds);
   if (!report.programs.empty()) {
@@ -124,6 +118,12 @@ void print_words(const TraceReport& report, std::size_t files_count, double seco
   fmt::print(": {}\n", !report.findings.empty()    ? "not as specified"
                        : !report.unchecked.empty() ? "as specified, as far as they were checked"
                                                    : "as specified");
+  for (const TraceFinding& found : report.findings) print_finding(found);
+  for (const std::string& why : report.unchecked) fmt::print("not checked: {}\n", printable(why));
+  for (const std::string& why : report.invariants_unchecked) {
+    fmt::print("not checked: {}\n", printable(why));
+  }
+  for (const std::string& file : report.torn) fmt::print("{}: the last event is truncated\n", file);
 }
 
 void print_json(const TraceReport& report, double seconds) {

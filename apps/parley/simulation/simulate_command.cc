@@ -236,7 +236,7 @@ Result<std::optional<ShardRecord>> choose_shard(const SimulateRequest& request, 
 }
 
 int print_outcome(const SimulateRequest& request, const SimulateOutcome& outcome) {
-  fmt::print("{}", request.json ? json_text(outcome) : text(outcome));
+  fmt::print("{}", request.json ? json_text(outcome) : text(outcome, request.verbose));
   if (!request.report.empty()) {
     const Status written =
         replace_file(std::filesystem::absolute(request.report), view_of(json_text(outcome)));

@@ -38,6 +38,7 @@ struct SimulateRequest {
   bool refinement = true;
   bool digest = true;
   bool shrink = false;
+  bool verbose = false;
   bool json = false;
 };
 

@@ -132,6 +132,12 @@ std::string summary(const SimulateOutcome& outcome) {
   } else if (report.callers == 0) {
     out += "; no caller ever made a request";
   }
+  for (const CheckTally& check : report.checks) {
+    if (check.runs_undecided > 0) out += fmt::format("; {} is undecided", title_of(check));
+  }
+  if (!outcome.notes_missed.empty()) {
+    out += "; notes expected and not reached: " + joined(outcome.notes_missed);
+  }
   return out + '\n';
 }
 
@@ -179,23 +185,14 @@ void write_shard(JsonWriter& json, const SimulateOutcome& outcome, const ShardRe
   json.end_array().end_object();
 }
 
-}  // namespace
-
-std::string text(const SimulateOutcome& outcome) {
+std::string statistics_text(const SimulateOutcome& outcome) {
   const CampaignReport& report = outcome.report;
-  std::string out =
-      fmt::format("{}: {} from {}, {}{}\n", outcome.file, count_text(report.runs, "seed"),
-                  outcome.plan.first_seed, count_text(report.classes.size(), "fault class"),
-                  outcome.plan.swarm ? " as a swarm" : "");
-  out += shards_text(outcome);
-  for (const std::string& reason : outcome.left_out) out += fmt::format("  {}\n", reason);
+  std::string out = report.classes.empty() ? "" : "fault classes:\n";
   for (const auto& [fault, verdict] : report.classes) {
     out += fmt::format("  {:<20} {:>8} {:<4}  {:>4} {}\n", name_of(fault), verdict.runs,
                        verdict.runs == 1 ? "run" : "runs", verdict.violations,
                        verdict.violations == 1 ? "violation" : "violations");
   }
-  out +=
-      behaviours_text(report) + calls_text(report) + checks_text(report.checks) + summary(outcome);
   out +=
       fmt::format("{} in {:.2f} s: {} per second; {:.0f} s of virtual time\n",
                   count_text(report.machine_steps, "machine step"), seconds(outcome.elapsed),
@@ -203,15 +200,24 @@ std::string text(const SimulateOutcome& outcome) {
   if (!outcome.never_reached.empty()) {
     out += fmt::format("notes never reached: {}\n", joined(outcome.never_reached));
   }
-  if (!outcome.notes_missed.empty()) {
-    out += fmt::format("notes expected and not reached: {}\n", joined(outcome.notes_missed));
-  }
-  out += fmt::format("digest {:016x}\n", report.digest);
-  for (const RunReport& run : report.violations) out += violation_text(outcome, run);
-  if (!outcome.shrunk.empty()) {
-    out += fmt::format("\nsmaller: {}\n", outcome.shrunk);
-  }
   return out;
+}
+
+}  // namespace
+
+std::string text(const SimulateOutcome& outcome, bool verbose) {
+  const CampaignReport& report = outcome.report;
+  std::string out = summary(outcome);
+  for (const RunReport& run : report.violations) out += violation_text(outcome, run);
+  if (!outcome.shrunk.empty()) out += fmt::format("\nsmaller: {}\n", outcome.shrunk);
+  out += fmt::format("\n{}: {} from {}, {}{}\n", outcome.file, count_text(report.runs, "seed"),
+                     outcome.plan.first_seed, count_text(report.classes.size(), "fault class"),
+                     outcome.plan.swarm ? " as a swarm" : "");
+  out += shards_text(outcome);
+  for (const std::string& reason : outcome.left_out) out += fmt::format("  {}\n", reason);
+  out += behaviours_text(report) + calls_text(report) + checks_text(report.checks);
+  if (verbose) out += statistics_text(outcome);
+  return out + fmt::format("digest {:016x}\n", report.digest);
 }
 
 std::string json_text(const SimulateOutcome& outcome) {

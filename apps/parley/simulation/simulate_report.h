@@ -27,7 +27,7 @@ struct SimulateOutcome {
   std::vector<std::uint64_t> missing_shards{};  ///< Of a merged report.
 };
 
-std::string text(const SimulateOutcome& outcome);
+std::string text(const SimulateOutcome& outcome, bool verbose);
 std::string json_text(const SimulateOutcome& outcome);
 
 }  // namespace parley

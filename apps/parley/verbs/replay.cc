@@ -110,6 +110,9 @@ int print(const Result<Report>& report, const OpenedDeployment& opened,
     write_report(*report, out.begin_object());
     write_invariants(out, invariants);
     fmt::print("{}", out.end_object().take());
+  } else if (invariants.finding) {
+    fmt::print("{}", invariants_text(invariants));
+    print_words(*report);
   } else {
     print_words(*report);
     fmt::print("{}", invariants_text(invariants));

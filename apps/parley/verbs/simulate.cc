@@ -49,7 +49,7 @@ void add_shard_options(CLI::App& verb, SimulateRequest& request) {
   verb.add_option("--report", request.report, "Also write the JSON report to this file");
   verb.add_option("--merge", request.merge,
                   "Combine the JSON reports of shards; - is standard input")
-      ->excludes("file", "--shard", "--seed", "--seeds", "--first", "--faults", "--clients",
+      ->excludes("deployment", "--shard", "--seed", "--seeds", "--first", "--faults", "--clients",
                  "--ticks", "--trace", "--shrink", "--byzantine", "--among", "--behaviours");
 }
 
@@ -66,12 +66,12 @@ void add_simulate(CLI::App& app, Action& action) {
       "  parley simulate configs/register.toml --seeds 2000 --shard 0/4 --report 0.json\n"
       "  parley simulate running.toml --apply edited.toml\n"
       "  parley simulate --merge 0.json 1.json 2.json 3.json\n\n"
-      "FILE is a deployment, or a plan that names one (docs/testing/simulation.md). Exit codes:\n"
+      "Pass a deployment, or a plan that names one (docs/testing/simulation.md). Exit codes:\n"
       "0 no violation, 1 a violation or an expected note not reached, 3 the time limit was\n"
       "reached or a shard is missing, 65 a report cannot be merged, 78 the file is invalid.");
   const CLI::Range seed_range{std::int64_t{0}, INT64_MAX};
   auto request = std::make_shared<SimulateRequest>();
-  verb->add_option("file", request->file, "Deployment or plan");
+  verb->add_option("deployment", request->file, "Deployment or plan");
   verb->add_option("--seeds", request->seeds, "Number of runs, one per seed")
       ->check(CLI::Range(std::int64_t{1}, INT64_MAX));
   verb->add_option("--first", request->first, "The first seed")->check(seed_range);
@@ -109,6 +109,8 @@ void add_simulate(CLI::App& app, Action& action) {
   add_directories(*verb, request->directories);
   add_shard_options(*verb, *request);
   add_apply_options(*verb, *request);
+  verb->add_flag("-v,--verbose", request->verbose,
+                 "Also list the fault classes, the speed and the notes never reached");
   verb->add_flag("--json", request->json, "Print JSON");
   verb->callback([&action, request] { action = [request] { return simulate(*request); }; });
 }
