@@ -106,6 +106,10 @@ parley_add_command_test(e2e_redis_notifications e2e 600
   COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/notifications.py
           --build ${CMAKE_BINARY_DIR}
   NEEDS parley every_plugin)
+parley_add_command_test(e2e_first_steps e2e 600
+  COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/first_steps.py
+          ${CMAKE_BINARY_DIR}
+  NEEDS parley every_plugin)
 parley_add_command_test(e2e_changes e2e 900
   COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/changes.py
           ${CMAKE_BINARY_DIR}

@@ -6,38 +6,16 @@
 namespace parley::verbs {
 
 void add_verbs(CLI::App& app, Action& action) {
-  add_init(app, action);
-  add_run(app, action);
-  add_plan(app, action);
-  add_apply(app, action);
-  add_reload(app, action);
-  add_status(app, action);
-  add_call(app, action);
-  add_simulate(app, action);
-  add_tune(app, action);
-  add_explore(app, action);
-  add_check(app, action);
-  add_prove(app, action);
-  add_tla(app, action);
-  add_replay(app, action);
-  add_plugins(app, action);
-  add_config(app, action);
-  add_keys(app, action);
-  add_trace(app, action);
-  add_objects(app, action);
-  add_backup(app, action);
-  add_store(app, action);
-  add_oracle(app, action);
-  add_monitor(app, action);
-  add_submit(app, action);
-  add_watch(app, action);
-  add_verify(app, action);
-  add_fmt(app, action);
-  add_lsp(app, action);
-  add_explain(app, action);
-  add_compile(app, action);
-  add_version(app, action);
-  add_completion(app, action);
+  add_group(app, action, "Getting started", {add_start, add_status, add_call});
+  add_group(app, action, "For operators",
+            {add_init, add_run, add_config, add_plan, add_apply, add_reload, add_keys, add_monitor,
+             add_objects, add_backup, add_store, add_oracle});
+  add_group(app, action, "For authors of protocols and plugins",
+            {add_plugins, add_compile, add_submit, add_watch, add_tune, add_fmt, add_lsp});
+  add_group(app, action, "For testing and verification",
+            {add_simulate, add_check, add_explore, add_prove, add_tla, add_verify, add_trace,
+             add_replay});
+  add_group(app, action, "Other commands", {add_explain, add_version, add_completion});
   add_manual(app, action);
 }
 

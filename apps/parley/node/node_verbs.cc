@@ -6,16 +6,10 @@
 namespace parley::verbs {
 
 void add_verbs(CLI::App& app, Action& action) {
-  add_init(app, action);
-  add_run(app, action);
-  add_plan(app, action);
-  add_apply(app, action);
-  add_reload(app, action);
-  add_status(app, action);
-  add_config(app, action);
-  add_keys(app, action);
-  add_version(app, action);
-  add_completion(app, action);
+  add_group(app, action, "Getting started", {add_start, add_status});
+  add_group(app, action, "For operators",
+            {add_init, add_run, add_config, add_plan, add_apply, add_reload, add_keys});
+  add_group(app, action, "Other commands", {add_version, add_completion});
 }
 
 }  // namespace parley::verbs

@@ -190,7 +190,7 @@ CLI::App* add(CLI::App& config, Action& action, const std::string& name, const s
 }
 
 void add_file(CLI::App* verb, const std::shared_ptr<ConfigOptions>& options) {
-  verb->add_option("file", options->file, "Deployment file")->required();
+  verb->add_option("deployment", options->file, "Deployment file")->required();
   verb->add_flag("--json", options->json, "Print JSON");
   verb->add_flag("--exploration", options->exploration,
                  "Accept mechanisms that only simulate and explore may use");

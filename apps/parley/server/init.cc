@@ -19,7 +19,6 @@
 namespace parley::verbs {
 namespace {
 
-constexpr const char* init_file_name = "parley.toml";
 constexpr const char* init_bundle_directory = "bundles";
 constexpr std::size_t init_password_bytes = 24;
 
@@ -32,7 +31,7 @@ struct InitOptions {
 /// Returns the paths that init creates in `directory`, or an error if one of them is taken.
 Result<std::vector<std::filesystem::path>> unused_paths(const std::filesystem::path& directory) {
   std::vector<std::filesystem::path> paths;
-  for (const std::string_view name : {init_file_name, starter_password_file, starter_key_directory,
+  for (const std::string_view name : {starter_file, starter_password_file, starter_key_directory,
                                       init_bundle_directory, starter_plugin_directory}) {
     const std::filesystem::path path = directory / name;
     std::error_code error;
@@ -61,13 +60,13 @@ Status write_starter_files(const std::filesystem::path& directory, const Starter
         write_private_file(directory / starter_password_file, to_hex(*password) + '\n');
     if (!written) return written;
   }
-  return replace_file(directory / init_file_name, view_of(plan.toml));
+  return replace_file(directory / starter_file, view_of(plan.toml));
 }
 
 int write_starter(const InitOptions& options, const StarterDeployment& plan) {
   const std::filesystem::path directory{options.directory};
   if (Status written = write_starter_files(directory, plan); !written) return fail(written.error());
-  const std::filesystem::path file = directory / init_file_name;
+  const std::filesystem::path file = directory / starter_file;
   const auto opening = open_deployment(
       file, {.directories = {options.directories.begin(), options.directories.end()}});
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
@@ -103,12 +102,12 @@ void print_remote_steps(const std::filesystem::path& directory, const StarterDep
   fmt::print(
       "\nWithout the package, unpack the bundle in any folder and run there:\n\n"
       "  parley run {} --node NODE\n",
-      init_file_name);
+      starter_file);
 }
 
 void print_next_steps(const InitOptions& options, const StarterDeployment& plan) {
   const std::filesystem::path directory{options.directory};
-  const std::string file = (directory / init_file_name).string();
+  const std::string file = (directory / starter_file).string();
   fmt::print("Wrote {}, the keys, and one bundle per node in {}.\n", file,
              (directory / init_bundle_directory).string());
   std::string password;

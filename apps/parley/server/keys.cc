@@ -178,7 +178,7 @@ int show(const KeysOptions& options) {
 }
 
 void add_options(CLI::App* verb, const std::shared_ptr<KeysOptions>& options) {
-  verb->add_option("file", options->file, "Deployment file")->required();
+  verb->add_option("deployment", options->file, "Deployment file")->required();
   verb->add_option("--node", options->node, "Only the keys of this principal");
   add_directories(*verb, options->directories);
 }

@@ -38,7 +38,7 @@ void add_keys_rotate(CLI::App& keys, Action& action) {
       "once,\ncopy the keys, and run `switch` and then `retire` on every host. The command raises "
       "[keys] epoch\nin the file.");
   const auto options = std::make_shared<RotateOptions>();
-  verb->add_option("file", options->file, "Deployment file")->required();
+  verb->add_option("deployment", options->file, "Deployment file")->required();
   verb->add_option("--step", options->step, "Run only this step")
       ->check(CLI::IsMember({"generate", "switch", "retire"}));
   verb->add_flag("--force", options->force,

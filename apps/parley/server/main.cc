@@ -9,6 +9,7 @@
 #include <utility>
 #include <vector>
 
+#include "apps/parley/server/default_deployment.h"
 #include "apps/parley/verbs/verb.h"
 #include "apps/startup/exit_codes.h"
 #include "apps/text/suggestion.h"
@@ -58,6 +59,10 @@ class ExampleFirst final : public CLI::Formatter {
     return example + "\n\n" + CLI::Formatter::make_help(app, std::move(name), mode);
   }
 
+  std::string make_subcommand(const CLI::App* verb) const override {
+    return fmt::format("  {:<11} {}\n", verb->get_name(), verb->get_description());
+  }
+
   std::string make_footer(const CLI::App* app) const override {
     const std::string footer = app->get_footer();
     const std::size_t gap = footer.find("\n\n");
@@ -66,15 +71,15 @@ class ExampleFirst final : public CLI::Formatter {
 };
 
 /// CLI11 says only that a verb is required; a typo deserves better.
-bool refused_unknown_verb(const CLI::App& app, int argc, char** argv) {
-  if (argc < 2 || argv[1][0] == '-') return false;
+bool refused_unknown_verb(const CLI::App& app, const std::string& word) {
+  if (word.starts_with('-')) return false;
   std::vector<std::string> names;
   for (const CLI::App* verb : app.get_subcommands(nullptr)) {
-    if (verb->check_name(argv[1])) return false;
+    if (verb->check_name(word)) return false;
     if (!verb->get_name().starts_with("__")) names.push_back(verb->get_name());
   }
-  const std::string nearest = parley::did_you_mean(argv[1], names);
-  fmt::print(stderr, "parley: expected a subcommand, found '{}'; {}\n", argv[1],
+  const std::string nearest = parley::did_you_mean(word, names);
+  fmt::print(stderr, "parley: expected a subcommand, found '{}'; {}\n", word,
              nearest.empty() ? "parley --help lists them" : nearest);
   return true;
 }
@@ -97,21 +102,52 @@ int run_action(const parley::verbs::Action& action) {
   }
 }
 
-}  // namespace
-
-int main(int argc, char** argv) {
-  CLI::App app{"Compose, run, simulate and explore distributed protocols"};
+void declare_commands(CLI::App& app, parley::verbs::Action& action) {
   app.name("parley");
+  app.description(
+      "A durable, linearizable store for Redis clients, on a microkernel for distributed "
+      "protocols");
   app.require_subcommand(1);
   app.set_version_flag("--version", "parley " PARLEY_VERSION);
   app.formatter(std::make_shared<ExampleFirst>());
-  app.footer("Example:\n  parley run configs/register.toml");
-  parley::verbs::Action action;
+  app.footer(
+      "Example:\n  parley start\n  redis-cli SET greeting hello    # in another terminal\n\n"
+      "`parley help COMMAND` describes a command. Without a deployment file, commands use\n"
+      "./parley.toml or /etc/parley/parley.toml.");
   parley::verbs::add_verbs(app, action);
-  if (refused_unknown_verb(app, argc, argv)) return parley::exit_code::usage;
+  parley::verbs::describe_default_deployment(app);
+}
 
+bool complete_arguments(std::vector<std::string>& arguments) {
+  if (arguments.empty() || arguments.front() == "help") {
+    std::erase(arguments, "help");
+    arguments.emplace_back("--help");
+  }
+  CLI::App probe;
+  parley::verbs::Action unused;
+  declare_commands(probe, unused);
+  return !refused_unknown_verb(probe, arguments.front()) &&
+         parley::verbs::insert_default_deployment(probe, arguments);
+}
+
+}  // namespace
+
+void parley::verbs::add_group(CLI::App& app, Action& action, const char* heading,
+                              std::initializer_list<void (*)(CLI::App&, Action&)> verbs) {
+  for (const auto add : verbs) add(app, action);
+  for (CLI::App* verb : app.get_subcommands(nullptr)) {
+    if (verb->get_group() == app.get_group()) verb->group(heading);
+  }
+}
+
+int main(int argc, char** argv) {
+  std::vector<std::string> arguments{argv + std::min(argc, 1), argv + argc};
+  if (!complete_arguments(arguments)) return parley::exit_code::usage;
+  CLI::App app;
+  parley::verbs::Action action;
+  declare_commands(app, action);
   try {
-    app.parse(argc, argv);
+    app.parse(std::vector<std::string>{arguments.rbegin(), arguments.rend()});
   } catch (const CLI::ParseError& error) {
     // CLI11 exits with 0 for --help and --version, and with codes of its own otherwise.
     const bool helped = app.exit(error) == 0;

@@ -19,7 +19,7 @@ constexpr unsigned starter_port_max = 65'535;
 constexpr const char* starter_group = "replicas";
 
 constexpr const char* starter_text =
-    R"(# A replicated key-value store for Redis clients, written by `parley init`.
+    R"(# A replicated key-value store for Redis clients.
 # Every node uses this same file. Relative paths start at the folder of this file.
 # Check a change with `parley config check`, and list all settings with `parley config show`.
 schema = 1
@@ -30,13 +30,13 @@ data_dir = {data_dir}
 
 # `address` is where the other nodes reach a node, and `listen` is what the node binds if that
 # differs. `metrics` is the HTTP port for monitoring, and `resp` is the Redis port.
-# Keep the order of the lines, and add new nodes at the end.
+# To add a node, give it a line here, list it in `{group}`, and run `parley apply`.
 [principals]
 {principals}
 [groups]
 {group} = [{members}]
 
-# Each node has its keys and its certificate in keys/NODE.
+# Each node has its keys in {keys}/NODE.
 [keys]
 directory = "{keys}"
 
@@ -53,13 +53,13 @@ kind = "{link_kind}"
 [[authentication]]
 between = "* <-> *"
 mechanisms = ["hmac_sha256"]
-
-# A write is acknowledged once a majority of the members has it on disk.
+{signatures}
+# The backend is the consensus protocol. `parley plugins list` shows the choices.
 [[object]]
 name = "kv"
 type = "kv"
 members = "{group}"
-backend = {{ use = "multi_paxos" }}
+{clients}backend = {{ {backend} }}
 store = {{ use = "journal" }}
 
 [resp]
@@ -69,6 +69,13 @@ on_outage = "close"
 {password}# Client traffic is not encrypted unless you set these:
 # tls_certificate_file = "redis-certificate.pem"
 # tls_key_file = "redis-key.pem"
+)";
+
+constexpr const char* starter_signatures = R"(
+# Messages that replicas pass on as proofs need signatures.
+[[non_repudiation]]
+between = "* <-> *"
+mechanism = "ed25519"
 )";
 
 Error bad_option(const char* option, const std::string& expected, const std::string& found) {
@@ -133,17 +140,25 @@ std::string principal_line(const StarterNode& node, bool local) {
   const std::string any = node.host.starts_with('[') ? "[::]" : "0.0.0.0";
   const std::string& bound = local ? node.host : any;
   const std::string listen = local ? "" : fmt::format(R"(listen = "{}:{}", )", bound, node.port);
-  return fmt::format(R"({} = {{ address = "{}:{}", {}metrics = "{}:{}", resp = "{}:{}" }})",
-                     node.name, node.host, node.port, listen, bound, node.metrics_port, bound,
-                     node.redis_port) +
+  const std::string resp =
+      node.redis_port == 0 ? "" : fmt::format(R"(, resp = "{}:{}")", bound, node.redis_port);
+  return fmt::format(R"({} = {{ address = "{}:{}", {}metrics = "{}:{}"{} }})", node.name, node.host,
+                     node.port, listen, bound, node.metrics_port, resp) +
          '\n';
 }
+
+}  // namespace
 
 std::string starter_toml(const StarterDeployment& plan, const StarterOptions& options) {
   std::string principals;
   std::string members;
+  std::string clients;
   for (const StarterNode& node : plan.nodes) {
     principals += principal_line(node, plan.local);
+    if (node.is_gateway) {
+      clients = "clients = " + json_quoted(node.name) + '\n';
+      continue;
+    }
     members += (members.empty() ? "\"" : ", \"") + node.name + '"';
   }
   const std::string default_data_dir = plan.local ? "data" : "/var/lib/parley";
@@ -155,16 +170,17 @@ std::string starter_toml(const StarterDeployment& plan, const StarterOptions& op
   return fmt::format(
       starter_text, fmt::arg("name", options.name), fmt::arg("data_dir", data_dir),
       fmt::arg("principals", principals), fmt::arg("group", starter_group),
-      fmt::arg("members", members), fmt::arg("keys", starter_key_directory),
-      fmt::arg("plugins", starter_plugin_directory),
+      fmt::arg("members", members), fmt::arg("keys", options.key_directory),
+      fmt::arg("plugins", options.plugin_directory), fmt::arg("clients", clients),
+      fmt::arg("signatures", clients.empty() ? "" : starter_signatures),
+      fmt::arg("backend", (options.backend.ends_with(".mommie") ? "source = " : "use = ") +
+                              json_quoted(options.backend)),
       fmt::arg("link_comment",
                options.no_tls
                    ? "Traffic between nodes is NOT encrypted. \"tls\" encrypts it."
                    : "Nodes encrypt their traffic and verify each other's certificates."),
       fmt::arg("link_kind", options.no_tls ? "tcp" : "tls"), fmt::arg("password", password));
 }
-
-}  // namespace
 
 Result<StarterDeployment> plan_starter_deployment(const StarterOptions& options) {
   if (Status named = check_starter_name("--name", options.name); !named) return named.error();

@@ -15,11 +15,11 @@ void add_explore(CLI::App& app, Action& action) {
       "  parley explore configs/register.toml --clients r1 --methods 'put a' --crashes 1\n"
       "  parley explore configs/register.toml --clients r1 --symmetric replicas\n"
       "  parley explore configs/chain.toml --clients n1 --methods 'write(\"x\")'\n\n"
-      "FILE is a deployment file, as for `parley run`. Exit codes: 0 no violation in any\n"
+      "The file is a deployment, as for `parley run`. Exit codes: 0 no violation in any\n"
       "behaviour, 1 a counterexample was found, 2 usage error, 3 a bound was reached before\n"
       "the search finished, 78 the file is invalid. See docs/testing/exploration.md.");
   auto request = std::make_shared<ExploreRequest>();
-  verb->add_option("file", request->file, "Deployment")->required();
+  verb->add_option("deployment", request->file, "Deployment")->required();
   verb->add_option("--instance", request->instance,
                    "Object or program to explore (default: the first)");
   verb->add_option("--clients", request->clients,

@@ -63,7 +63,7 @@ void add_tune(CLI::App& app, Action& action) {
       "See docs/operating/tuning.md. Exit codes: 0 success, 3 the workload does not complete,\n"
       "78 a file or an option is invalid.");
   auto request = std::make_shared<tune::TuneRequest>();
-  verb->add_option("file", request->file, "Deployment");
+  verb->add_option("deployment", request->file, "Deployment");
   verb->add_option("--goal", request->goal, "What to optimize")
       ->check(CLI::IsMember({"latency", "throughput", "bytes"}))
       ->capture_default_str();
@@ -75,7 +75,7 @@ void add_tune(CLI::App& app, Action& action) {
   verb->add_option("--save-costs", request->save_costs, "Write the costs to this file");
   verb->add_flag("--mechanisms", request->mechanisms,
                  "Only print what each mechanism costs on this machine")
-      ->excludes("file");
+      ->excludes("deployment");
   add_directories(*verb, request->directories);
   verb->add_flag("--json", request->json, "Print JSON");
   verb->callback([&action, request] { action = [request] { return tune::tune(*request); }; });

@@ -4,6 +4,7 @@
 #pragma once
 
 #include <functional>
+#include <initializer_list>
 
 namespace CLI {
 class App;
@@ -18,6 +19,11 @@ using Action = std::function<int()>;
 /// in `parley_node`.
 void add_verbs(CLI::App& app, Action& action);
 
+/// Adds subcommands that the help lists under one heading.
+void add_group(CLI::App& app, Action& action, const char* heading,
+               std::initializer_list<void (*)(CLI::App&, Action&)> verbs);
+
+void add_start(CLI::App& app, Action& action);
 void add_init(CLI::App& app, Action& action);
 void add_run(CLI::App& app, Action& action);
 void add_plan(CLI::App& app, Action& action);

@@ -1,0 +1,234 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/parley/server/local_store.h"
+
+#include <fmt/core.h>
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "apps/host/admin/admin_socket.h"
+#include "apps/host/deployment/text_file.h"
+#include "apps/host/keys/generate_keys.h"
+#include "apps/host/os/replace_file.h"
+#include "apps/host/os/socket.h"
+#include "apps/parley/server/starter_deployment.h"
+#include "apps/startup/local_nodes.h"
+#include "apps/startup/opened_deployment.h"
+#include "apps/text/json_writer.h"
+#include "apps/text/suggestion.h"
+#include "core/text/text.h"
+
+namespace parley {
+namespace {
+
+constexpr const char* local_host = "127.0.0.1";
+constexpr const char* local_data_directory = "parley-data";
+constexpr const char* local_plugin_directory = "parley-plugins";
+constexpr unsigned byzantine_replicas_min = 4;
+
+/// Keeps the ports that it has found open, so that it finds none of them twice.
+class PortFinder {
+ public:
+  PortFinder() = default;
+  PortFinder(const PortFinder&) = delete;
+  PortFinder& operator=(const PortFinder&) = delete;
+  ~PortFinder() {
+    for (const int listener : listeners_) ::close(listener);
+  }
+
+  /// Sets `port` to the first free one of the `count` ports from `first` on.
+  Status find(unsigned first, unsigned count, unsigned& port) {
+    for (unsigned next = first;; ++next) {
+      const auto address = resolve_address(fmt::format("{}:{}", local_host, next), true);
+      if (!address) return address.error();
+      const Result<int> listener = listen_tcp(*address);
+      if (!listener && next + 1 < first + count) continue;
+      if (!listener) {
+        return Error{ErrorCode::Io, listener.error().message + "; choose another port with --port"};
+      }
+      listeners_.push_back(*listener);
+      port = local_address(*listener).port();
+      return {};
+    }
+  }
+
+ private:
+  std::vector<int> listeners_;
+};
+
+/// Only the first Redis port must be the wanted one, because clients would reach another server.
+Result<StarterDeployment> plan_local_nodes(const StarterOptions& options, unsigned replicas,
+                                           bool has_gateway) {
+  constexpr unsigned tried_ports = 200;
+  StarterDeployment plan;
+  plan.local = true;
+  for (unsigned i = 1; i <= replicas; ++i)
+    plan.nodes.push_back({fmt::format("r{}", i), local_host});
+  if (has_gateway) plan.nodes.push_back({.name = "g1", .host = local_host, .is_gateway = true});
+  PortFinder ports;
+  Status found;
+  unsigned count = 1;
+  for (StarterNode& node : plan.nodes) {
+    if (!found || node.is_gateway != has_gateway) continue;
+    found = ports.find(options.redis_port, std::exchange(count, tried_ports), node.redis_port);
+  }
+  for (StarterNode& node : plan.nodes) {
+    if (found) found = ports.find(options.port, tried_ports, node.port);
+    if (found) found = ports.find(options.metrics_port, tried_ports, node.metrics_port);
+  }
+  if (!found) return found.error();
+  plan.toml = starter_toml(plan, options);
+  return plan;
+}
+
+/// A source gets its absolute path, because the deployment file may be in another folder.
+std::string backend_as_written(const std::string& backend) {
+  if (!backend.ends_with(".mommie")) return backend;
+  return std::filesystem::absolute(backend).lexically_normal().string();
+}
+
+Result<bool> needs_gateway(const PluginScan& scan, const std::string& backend) {
+  if (const PluginFile* const plugin = scan.find(PARLEY_KIND_BACKEND, backend)) {
+    return (plugin->facts->guarantees & PARLEY_GUARANTEE_BYZANTINE) != 0;
+  }
+  std::vector<std::string> names;
+  for (const PluginFile& plugin : scan.files) {
+    if (!plugin.facts || plugin.facts->kind != PARLEY_KIND_BACKEND) continue;
+    names.push_back(plugin.facts->name);
+  }
+  if (names.empty() || std::ranges::count(names, backend) > 0) {
+    return Error{ErrorCode::Configuration, scan.why_not(PARLEY_KIND_BACKEND, backend)};
+  }
+  return Error{ErrorCode::Configuration,
+               fmt::format("--backend: expected a .mommie file, {}, found '{}'", listed(names),
+                           printable(backend))};
+}
+
+Result<OpenedDeployment> open_local_store(const std::filesystem::path& file,
+                                          const std::string* text) {
+  std::string problems;
+  OpenOptions options{.problems = &problems, .text = text};
+  if (text != nullptr) options.directories = {file.parent_path() / local_plugin_directory};
+  auto opening = open_deployment(file, options);
+  if (auto* const opened = std::get_if<OpenedDeployment>(&opening)) return std::move(*opened);
+  return Error{ErrorCode::Configuration, problems.substr(0, problems.find_last_not_of('\n') + 1)};
+}
+
+Result<std::string> valid_local_toml(const std::filesystem::path& file,
+                                     const LocalStoreOptions& wanted, bool has_gateway) {
+  StarterOptions options;
+  options.data_dir = local_data_directory;
+  options.key_directory = options.data_dir + "/keys";
+  options.plugin_directory = local_plugin_directory;
+  options.no_tls = true;
+  options.redis_port = wanted.redis_port.value_or(options.redis_port);
+  if (options.redis_port == 0) options.port = options.metrics_port = 0;
+  if (!wanted.backend.empty()) options.backend = backend_as_written(wanted.backend);
+  const unsigned replicas = wanted.replicas.value_or(has_gateway ? byzantine_replicas_min : 1);
+  if (has_gateway && replicas < byzantine_replicas_min) {
+    return Error{ErrorCode::Configuration,
+                 fmt::format("--nodes: expected at least {} with a Byzantine backend, found {}",
+                             byzantine_replicas_min, replicas)};
+  }
+  const Result<StarterDeployment> plan = plan_local_nodes(options, replicas, has_gateway);
+  if (!plan) return plan.error();
+  const Result<OpenedDeployment> opened = open_local_store(file, &plan->toml);
+  if (!opened) return opened.error();
+  if (const auto tables = opened->tables(); !tables) return tables.error();
+  return plan->toml;
+}
+
+Result<std::string> local_toml(const std::filesystem::path& file, const LocalStoreOptions& wanted) {
+  if (wanted.backend.empty()) return valid_local_toml(file, wanted, false);
+  if (wanted.backend.ends_with(".mommie")) {
+    // A source reveals its fault model only in a valid deployment.
+    Result<std::string> plain = valid_local_toml(file, wanted, false);
+    if (plain) return plain;
+    const Result<std::string> with_gateway = valid_local_toml(file, wanted, true);
+    return with_gateway ? with_gateway : plain;
+  }
+  const std::vector<std::filesystem::path> own{file.parent_path() / local_plugin_directory};
+  const Result<bool> gateway = needs_gateway(scan_plugins(plugin_directories(own)), wanted.backend);
+  if (!gateway) return gateway.error();
+  return valid_local_toml(file, wanted, *gateway);
+}
+
+Status create_local_store(const std::filesystem::path& file, const LocalStoreOptions& wanted) {
+  std::error_code ignored;
+  const std::filesystem::path data = file.parent_path() / local_data_directory;
+  if (std::filesystem::exists(data, ignored) && !std::filesystem::is_empty(data, ignored)) {
+    return Error{ErrorCode::Configuration,
+                 fmt::format("{} holds a store, but {} is missing; restore the file, or start in "
+                             "another folder",
+                             data.string(), file.string())};
+  }
+  const auto plugins = std::filesystem::absolute(file).parent_path() / local_plugin_directory;
+  const bool had_plugins = std::filesystem::exists(plugins, ignored);
+  if (Status made = make_directory_durably(plugins); !made) return made;
+  const Result<std::string> toml = local_toml(file, wanted);
+  if (toml) return replace_file(std::filesystem::absolute(file), view_of(*toml));
+  if (!had_plugins) std::filesystem::remove(plugins, ignored);
+  return toml.error();
+}
+
+/// The first option with which the file disagrees, or null.
+const char* differing_option(const std::filesystem::path& file, const Deployment& deployment,
+                             const LocalStoreOptions& wanted) {
+  const auto has_replicas = [&](const ObjectEntry& object) {
+    return object.membership.members.size() == wanted.replicas;
+  };
+  if (wanted.replicas && std::ranges::none_of(deployment.objects, has_replicas)) return "--nodes";
+  const unsigned port = wanted.redis_port.value_or(0);
+  const auto has_port = [&](const PrincipalEntry& node) {
+    return node.resp.ends_with(':' + std::to_string(port));
+  };
+  if (port != 0 && std::ranges::none_of(deployment.principals, has_port)) return "--port";
+  if (wanted.backend.ends_with(".mommie")) {
+    const Result<std::string> text = read_text_file(file, limits::toml_size_max);
+    const std::string path = json_quoted(backend_as_written(wanted.backend));
+    return text && text->find(path) != std::string::npos ? nullptr : "--backend";
+  }
+  const bool has_backend =
+      !deployment.objects.empty() && deployment.objects.front().backend.name == wanted.backend;
+  return wanted.backend.empty() || has_backend ? nullptr : "--backend";
+}
+
+Status check_local_and_stopped(const Deployment& deployment) {
+  const Result<std::vector<PrincipalId>> nodes = chosen_nodes(deployment, {});
+  if (!nodes) {
+    return Error{ErrorCode::Configuration,
+                 "expected a deployment on loopback addresses; start each node of this one on its "
+                 "host, with `parley run --node NAME`"};
+  }
+  for (const PrincipalId node : *nodes) {
+    const Result<int> socket = connect_admin_socket(admin_socket_path(deployment, node));
+    if (!socket) continue;
+    ::close(*socket);
+    return Error{ErrorCode::Io, deployment.principals[node.value].name +
+                                    " of this store is already running; see `parley status`"};
+  }
+  return {};
+}
+
+}  // namespace
+
+Status prepare_local_store(const std::filesystem::path& file, const LocalStoreOptions& options) {
+  std::error_code ignored;
+  if (!std::filesystem::exists(std::filesystem::symlink_status(file, ignored))) {
+    if (Status created = create_local_store(file, options); !created) return created;
+  }
+  const Result<OpenedDeployment> opened = open_local_store(file, nullptr);
+  if (!opened) return opened.error();
+  if (const char* const option = differing_option(file, opened->deployment, options)) {
+    return Error{ErrorCode::Configuration,
+                 fmt::format("{0} exists and differs from {1}; start without {1} and change the "
+                             "store by editing the file (see `parley help apply`), or create "
+                             "another store with `parley start FOLDER`",
+                             file.string(), option)};
+  }
+  if (Status stopped = check_local_and_stopped(opened->deployment); !stopped) return stopped;
+  const auto keys = generate_keys(opened->deployment, *opened->catalogue, std::nullopt);
+  return keys ? Status{} : keys.error();
+}
+
+}  // namespace parley

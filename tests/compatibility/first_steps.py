@@ -1,0 +1,156 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tests what a new user meets: `parley start`, the help, the default file and pasted text.
+
+Usage: first_steps.py BUILD [ARGUMENTS OF UNITTEST]
+"""
+
+import os
+import re
+import signal
+import socket
+import subprocess
+import sys
+import unittest
+from pathlib import Path
+
+from servers import HOST, Servers, ask, wait_until
+
+ROOT = Path(__file__).resolve().parents[2]
+PARLEY = str(Path(sys.argv.pop(1)).resolve() / "bin/parley")
+
+
+class FirstStepsTest(unittest.TestCase):
+    def setUp(self) -> None:
+        self.servers = Servers(0)
+        self.addCleanup(self.servers.close)
+        self.folder = self.servers.folder / "a user's folder"
+        self.folder.mkdir()
+        self.file = self.folder / "parley.toml"
+        self.log = self.servers.folder / "log"
+
+    def attempt(self, *words: str) -> subprocess.CompletedProcess[str]:
+        return subprocess.run(
+            [PARLEY, *words], cwd=self.folder, capture_output=True, text=True, timeout=300
+        )
+
+    def parley(self, *words: str, status: int = 0) -> str:
+        done = self.attempt(*words)
+        self.assertEqual(done.returncode, status, done.stdout + done.stderr)
+        return done.stdout + done.stderr
+
+    def printed(self, pattern: str) -> str:
+        def has_ended_or_matches() -> bool:
+            return self.store.poll() is not None or bool(re.search(pattern, self.log.read_text()))
+
+        wait_until(f"the store prints {pattern}", has_ended_or_matches)
+        self.assertRegex(self.log.read_text(), pattern)
+        return str(re.findall(pattern, self.log.read_text())[0])
+
+    def start(self, *options: str) -> int:
+        """Returns the Redis port."""
+        with open(self.log, "wb") as log:
+            self.store: subprocess.Popen[bytes] = subprocess.Popen(
+                [PARLEY, "start", "--port", "0", *options], cwd=self.folder, stdout=log, stderr=log
+            )
+        self.addCleanup(self.store.wait)
+        self.addCleanup(self.store.terminate)
+        return int(self.printed(r"redis-cli -p (\d+)\n"))
+
+    def stop(self) -> None:
+        self.store.send_signal(signal.SIGINT)
+        self.assertEqual(self.store.wait(), 0)
+
+    def test_a_store_grows_survives_a_node_and_keeps_its_data(self) -> None:
+        self.assertEqual(ask(self.start(), "SET greeting hello"), "OK")
+        self.assertIn("already running", self.parley("start", status=74))
+        self.assertIn("hello", self.parley("call", "kv", "get", "greeting"))
+        lines = ""
+        for name in ("r2", "r3"):
+            link, port = self.servers.reserve_port(), self.servers.reserve_port()
+            lines += f'{name} = {{ address = "{HOST}:{link}", resp = "{HOST}:{port}" }}\n'
+        text = self.file.read_text().replace("[groups]", lines + "[groups]")
+        self.file.write_text(text.replace('["r1"]', '["r1", "r2", "r3"]'))
+        self.parley("apply")
+        os.kill(int(self.printed(r"r1 +process (\d+)")), signal.SIGKILL)
+        self.printed("r1 exited with status 137")
+        wait_until("the others serve", lambda: ask(port, "GET greeting") == "hello")
+        self.stop()
+        self.parley("status", status=69)
+        for option in (["--nodes", "5"], ["--backend", "chain"], ["--port", "1"]):
+            self.assertIn(f"differs from {option[0]}", self.parley("start", *option, status=78))
+        self.assertEqual(ask(self.start("--nodes", "3"), "GET greeting"), "hello")
+        self.stop()
+        self.file.unlink()
+        self.assertIn("holds a store", self.parley("start", status=78))
+
+    def test_a_byzantine_store_gets_a_gateway_and_ends_with_the_command(self) -> None:
+        self.assertEqual(ask(self.start("--backend", "pbft"), "INCR visits"), "1")
+        self.printed("with 5 nodes")
+        self.store.kill()
+        wait_until("the nodes exit", lambda: not list(self.folder.glob("parley-data/run/*.sock")))
+
+    def test_a_refused_start_leaves_nothing(self) -> None:
+        for options, cause in (
+            (["raft"], "'multi_paxos'"),
+            (["single_paxos"], "log"),
+            (["absent.mommie"], "absent.mommie"),
+            (["pbft", "--nodes", "3"], "at least 4"),
+        ):
+            self.assertIn(cause, self.parley("start", "-p", "0", "--backend", *options, status=78))
+        with socket.create_server((HOST, 0)) as other:
+            port = str(other.getsockname()[1])
+            self.assertIn("--port", self.parley("start", "--port", port, status=74))
+        self.assertEqual(list(self.folder.iterdir()), [])
+
+    def test_the_help_is_grouped_by_reader(self) -> None:
+        self.assertRegex(self.parley(), r"(?s)Redis.*Getting started:\n  start .*For operators:")
+        self.assertEqual(self.parley("help"), self.parley())
+        self.assertEqual(self.parley("help", "keys", "gen"), self.parley("keys", "gen", "--help"))
+        self.assertIn("'start'", self.parley("help", "strat", status=2))
+
+    def test_the_default_file_never_replaces_a_named_one(self) -> None:
+        text = (ROOT / "configs/register.toml").read_text()
+        self.file.write_text(text)
+        (self.folder / "other").write_text(text.replace("hmac_sha256", "ed25519"))
+        self.assertIn("hmac_sha256", self.parley("config", "explain", "r1", "r2"))
+        self.assertIn("ed25519", self.parley("config", "explain", "other", "r1", "r2"))
+        self.assertIn("typo", self.parley("config", "check", "typo", status=78))
+        self.assertIn("a.tml", self.parley("call", "a.tml", "register", "get", status=78))
+        self.parley("simulate", "--seed", "1", "--faults", "none", "--trace", "run")
+        self.parley("replay", "--simulated", *map(str, self.folder.glob("run.*")))
+
+    def test_reports_begin_with_the_verdict(self) -> None:
+        self.file.write_text((ROOT / "configs/register.toml").read_text())
+        report = self.parley("simulate", "--seed", "1")
+        self.assertRegex(report, "^0 violations")
+        self.assertNotIn("notes never reached", report)
+        self.assertIn("notes never reached", self.parley("simulate", "--seed", "1", "--verbose"))
+        self.assertRegex(self.parley("explore", "--states-max", "9", status=3), "^undecided")
+        source = str(ROOT / "apps/examples/paxos/paxos.mommie")
+        report = self.parley("check", source, "--states-max", "9", status=3)
+        self.assertRegex(report, "^test .*: undecided\n")
+
+    def test_invisible_faults_of_a_file_are_named(self) -> None:
+        for sample, place, command, status in (
+            ("configs/kv.toml", "schema ", ["config", "check"], 78),
+            ("configs/kv.toml", "<-> ", ["config", "check", "--json"], 78),
+            ("apps/examples/paxos/paxos.mommie", "ROLE ", ["check"], 65),
+            ("apps/examples/cleanup/cleanup.pf", "protocol ", ["check"], 65),
+            ("apps/examples/kvlock/kvlock.ado", "method ", ["check"], 65),
+        ):
+            text = (ROOT / sample).read_text()
+            copy = self.folder / Path(sample).name
+            for content, name in (
+                (text.replace(place, place[:-1] + "\xa0").encode(), "no-break space (U+00A0)"),
+                (text.replace(place, place + "\u200b").encode(), "zero-width"),
+                (text.encode("utf-16"), "found UTF-16"),
+                (text.encode("utf-16-be"), "found UTF-16"),
+                (text.encode("utf-32"), "found UTF-32"),
+            ):
+                with self.subTest(sample=sample, name=name):
+                    copy.write_bytes(content)
+                    self.assertIn(name, self.parley(*command, str(copy), status=status))
+
+
+if __name__ == "__main__":
+    unittest.main()
