@@ -289,6 +289,10 @@ add_dependencies(sim_operator_test ${plugins})
 parley_add_test(sim redis parley_simulation)
 add_dependencies(sim_redis_test ${plugins})
 
+parley_add_command_test(sim_byzantine_mistakes sim 900
+  COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/sim/byzantine/mistakes.py
+          ${CMAKE_BINARY_DIR}/bin/parley
+  NEEDS parley every_plugin)
 # The cluster scenarios on every backend, and a few seeds of every example deployment.
 parley_add_command_test(sim_backends sim 1200
   COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/backends.py

@@ -104,12 +104,13 @@ enum class Behaviour : std::uint8_t {
   CorruptRuntime,
   Twins,
   ThirdParty,
+  Steer,  ///< Control the network and the timers of the correct nodes (apps/lab/steering).
 };
 
 /// In the order of Behaviour.
-inline constexpr std::array<std::string_view, 9> behaviour_names = {
+inline constexpr std::array<std::string_view, 10> behaviour_names = {
     "equivocate",      "invent", "forge_certificates", "withhold", "replay", "partial_macs",
-    "corrupt_runtime", "twins",  "third_party",
+    "corrupt_runtime", "twins",  "third_party",        "steer",
 };
 
 constexpr std::string_view name_of(Behaviour behaviour) {
@@ -124,6 +125,8 @@ struct ByzantinePlan {
   std::vector<std::string> among{};
   /// nullopt: all that apply to the deployment, except ThirdParty.
   std::optional<std::vector<Behaviour>> behaviours{};
+  /// The work of Steer in one run, in inputs and firings of a program. 0: the default.
+  std::uint32_t steer_steps = 0;
 
   bool lists(Behaviour behaviour) const;
   bool is_active() const { return count > 0 || lists(Behaviour::ThirdParty); }

@@ -65,11 +65,13 @@ bool has_redis_clients(const Plan& plan) {
 /// callers when it is their turn.
 class Run final : public WorldObserver {
  public:
-  Run(const Simulator& simulator, const Plan& plan, std::uint64_t seed, StepListener* listener)
+  Run(const Simulator& simulator, const Plan& plan, std::uint64_t seed, StepListener* listener,
+      const Interrupt& interrupt)
       : simulator_(simulator),
         plan_(simulator.plan_of_run(plan, seed)),
         faulty_(simulator.targets_->nodes(plan_.byzantine, seed)),
         listener_(listener),
+        interrupt_(interrupt),
         refinement_(*simulator.tables_),
         hierarchies_(*simulator.tables_),
         rollout_(simulator.versions_, seed, ticks(plan_.hurt_ticks)),
@@ -140,7 +142,8 @@ class Run final : public WorldObserver {
     if (redis_) redis_->begin(plan_);
     trials_.begin(plan_.inputs, ticks(plan_.hurt_ticks), plan_.tick);
     world_.run(Duration::max());
-    return finish();
+    if (report_.violation) report_.is_interrupted = false;
+    return report_.is_interrupted ? std::move(report_) : finish();
   }
 
   void on_step(PrincipalId node, const NodeInput& input, const std::vector<std::uint64_t>& chosen,
@@ -174,6 +177,8 @@ class Run final : public WorldObserver {
         notes_.emplace_back(declaration, 1);
       }
     }
+    poll_interrupt();  // A program that fires for ever keeps the time from reaching any alarm.
+    if (!storage_.must_refuse(node)) violate_if_judged(programs_.undefined_in(node, notes));
     members_.on_notes(notes);
     storage_.on_notes(notes);
     trials_.on_notes(node, notes);
@@ -262,6 +267,7 @@ class Run final : public WorldObserver {
   }
 
   void on_alarm(std::uint64_t token) override {
+    poll_interrupt();
     const Alarm alarm = Alarm::of(token);
     switch (alarm.owner) {
       case Alarm::Owner::Run:
@@ -459,6 +465,12 @@ class Run final : public WorldObserver {
     world_.submit(input.node, input.instance, request, input.port, input.arguments);
   }
 
+  void poll_interrupt() {
+    if (!interrupt_ || !interrupt_()) return;
+    report_.is_interrupted = true;
+    world_.stop();
+  }
+
   void end_soon() {
     if (ending_) return;
     ending_ = true;
@@ -513,6 +525,7 @@ class Run final : public WorldObserver {
   const Plan plan_;            ///< Of this run.
   const PrincipalSet faulty_;  ///< Its Byzantine nodes.
   StepListener* listener_;
+  const Interrupt& interrupt_;
   RunReport report_;
   std::vector<std::pair<const NoteDeclaration*, std::uint64_t>> notes_;
   BuiltInCoverage covered_;
@@ -541,13 +554,20 @@ class Run final : public WorldObserver {
   bool is_extended_ = false;  ///< All callers finished, and the run continues for the programs.
 };
 
-RunReport Simulator::run(const Plan& plan, std::uint64_t seed, StepListener* listener) const {
-  if (script_ == nullptr) return Run{*this, plan, seed, listener}.run();
+RunReport Simulator::run(const Plan& plan, std::uint64_t seed, StepListener* listener,
+                         const Interrupt& interrupt) const {
+  if (script_ == nullptr) {
+    RunReport report = Run{*this, plan, seed, listener, interrupt}.run();
+    if (report.behaviours.contains(Behaviour::Steer))
+      steer(plan_of_run(plan, seed), interrupt, report);
+    return report;
+  }
   WorldSetting world = draw_world(seed, script_->setting().nodes_count);
   world.digest = options_.digest;
   world.observe_steps = world.reports_loss = world.keeps_disk_history = true;
   return changes::run_changes({*this, *script_, *targets_, *ado_targets_, crashable_, world,
-                               script_->adapted(plan_of_run(plan, seed), tables()), seed});
+                               script_->adapted(plan_of_run(plan, seed), tables()), seed,
+                               interrupt});
 }
 
 }  // namespace parley

@@ -73,6 +73,9 @@ class StepListener {
   virtual void on_deployed(PrincipalId /*node*/, const Deployment& /*deployment*/) {}
 };
 
+/// Is polled during a run, which ends early once it returns true. Empty: never.
+using Interrupt = std::function<bool()>;
+
 struct RunReport {
   std::uint64_t seed = 0;
   std::vector<FaultClass> faults;      ///< Switched on in this run.
@@ -80,6 +83,7 @@ struct RunReport {
   /// The behaviours of this run, each with the number of statements or frames that it affected.
   std::map<Behaviour, std::uint64_t> behaviours;
   std::optional<Violation> violation;
+  bool is_interrupted = false;  ///< The run ended early without a violation, and shows nothing.
   std::uint64_t digest = 0;
   std::uint64_t events = 0;
   std::uint64_t node_steps = 0;
@@ -111,7 +115,8 @@ class Simulator {
   Status check(const Plan& plan) const;
 
   /// One run. Precondition: check(plan) was fine. Any thread.
-  RunReport run(const Plan& plan, std::uint64_t seed, StepListener* listener = nullptr) const;
+  RunReport run(const Plan& plan, std::uint64_t seed, StepListener* listener = nullptr,
+                const Interrupt& interrupt = {}) const;
 
   /// For tools that run nodes themselves. Unlike those of a run, their roles record nothing.
   const Tables& tables() const { return *plain_tables_; }
@@ -136,6 +141,8 @@ class Simulator {
             std::shared_ptr<const CheckedPrograms> programs);
   Status check(const WorkloadPlan& workload) const;
   Status prepare_changes();
+  /// Adds the search of Behaviour::Steer to the report of a run with that plan.
+  void steer(const Plan& plan, const Interrupt& interrupt, RunReport& report) const;
 
   std::shared_ptr<const Tables> tables_;
   std::shared_ptr<const Tables> plain_tables_ = tables_;

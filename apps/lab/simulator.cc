@@ -15,6 +15,7 @@
 #include "apps/lab/history/dialect.h"
 #include "apps/lab/redis/redis_workload.h"
 #include "apps/lab/simulate.h"
+#include "apps/lab/steering/search.h"
 #include "apps/lab/world/member_changes.h"
 #include "apps/lab/world/program_checks.h"
 #include "apps/lab/world/simulated_hosts.h"
@@ -164,6 +165,7 @@ Result<std::shared_ptr<const Simulator>> Simulator::make(const Deployment& deplo
   auto programs =
       std::make_shared<CheckedPrograms>(deployment, catalogue, options.backend_sources, hash);
   if (!options.properties) {
+    programs->without_properties.clear();
     for (const auto& program : std::exchange(programs->programs, {})) {
       programs->without_checks.push_back({.kind = CheckKind::Invariant,
                                           .instance = program->instance(),
@@ -299,7 +301,32 @@ Plan Simulator::plan_of_run(const Plan& plan, std::uint64_t seed) const {
   // A change takes seconds, and only whole calls follow an object to its successor.
   run.hurt_ticks = plan.hurt_ticks;
   run.workloads = plan.workloads;
+  if (run.byzantine.behaviours) std::erase(*run.byzantine.behaviours, Behaviour::Steer);
   return run;
+}
+
+void Simulator::steer(const Plan& plan, const Interrupt& interrupt, RunReport& report) const {
+  if (!options_.invariants || !plan.expect_agreement) return;
+  const bool crashes = std::ranges::count(report.faults, FaultClass::CrashRestart) > 0;
+  for (const TargetProgram& target : targets_->programs()) {
+    const CheckedProgram* checked = programs_->find(tables().instance(target.instance)->name);
+    if (checked == nullptr || report.violation || report.is_interrupted) continue;
+    Prng prng{report.seed ^ 0x7374656572};
+    steering::Outcome outcome =
+        steering::search({.tables = tables(),
+                          .target = target,
+                          .checked = *checked,
+                          .faulty = targets_->nodes(plan.byzantine, report.seed),
+                          .crashable = crashes ? crashable_ : PrincipalSet{},
+                          .inputs = inputs_.draw(prng, plan.inputs),
+                          .seed = prng.next(),
+                          .steps = plan.byzantine.steer_steps,
+                          .interrupt = interrupt});
+    report.behaviours[Behaviour::Steer] += outcome.rounds;
+    report.machine_steps += outcome.machine_steps;
+    report.violation = std::move(outcome.violation);
+    report.is_interrupted = outcome.is_interrupted;
+  }
 }
 
 std::vector<std::string> Simulator::left_out(const Plan& plan) const {
@@ -309,6 +336,8 @@ std::vector<std::string> Simulator::left_out(const Plan& plan) const {
                       std::back_inserter(reasons));
   }
   if (script_) std::ranges::move(script_->left_out(plan, tables()), std::back_inserter(reasons));
+  if (script_ && plan.byzantine.is_active())
+    reasons.emplace_back("steer: not combined with --apply");
   const Tables& all = script_ ? *script_->combined().tables : *tables_;
   const bool crashes =
       std::any_of(plan.faults.begin(), plan.faults.end(),

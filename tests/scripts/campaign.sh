@@ -156,6 +156,8 @@ campaign_dapps() {
 # One Byzantine replica of four must cause no violation, and two must violate safety.
 campaign_byzantine() {
   local seeds=${PARLEY_SIMULATE_SEEDS:-10000} report=build/byzantine.json backend plan status=0
+  say "searching for the seeded mistakes"
+  python3 -B tests/sim/byzantine/mistakes.py build/bin/parley --search || status=1
   for backend in pbft hotstuff; do
     plan=tests/sim/byzantine/${backend}_plan.toml
     say "$seeds seeds of $backend with one Byzantine replica"

@@ -70,6 +70,7 @@ class ChangeRun final : private WorldObserver, private RevisionObserver, private
     poll();
     const auto changes = static_cast<std::int64_t>(setting_.script.requests().size());
     world_.run(healing + plan_.tick * plan_.progress_ticks * changes);
+    if (report_.is_interrupted) return std::move(report_);
     if (const std::string rest = unfinished();
         !report_.violation && plan_.expect_progress && !rest.empty()) {
       report_.violation = {"progress_after_heal",
@@ -259,6 +260,8 @@ class ChangeRun final : private WorldObserver, private RevisionObserver, private
   }
 
   void on_alarm(std::uint64_t token) override {
+    report_.is_interrupted = setting_.interrupt && setting_.interrupt();
+    if (report_.is_interrupted) return world_.stop();
     const Alarm alarm = Alarm::of(token);
     if (alarm.owner == Alarm::Owner::Injector) return injector_.on_alarm(alarm);
     if (alarm.owner == Alarm::Owner::Processes) return processes_.on_alarm(alarm);

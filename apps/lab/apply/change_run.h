@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// One seed of `parley simulate --apply` (docs/testing/apply-simulation.md). Unlike in other runs,
+// One seed of `parley simulate --apply` (docs/testing/store-simulation.md). Unlike in other runs,
 // each node has tables of its own, and clients reach objects by name through the service.
 #pragma once
 
@@ -18,6 +18,7 @@ struct ChangeRunSetting {
   WorldSetting world;
   Plan plan;  ///< Of this run.
   std::uint64_t seed;
+  const Interrupt& interrupt;
 };
 
 RunReport run_changes(const ChangeRunSetting& setting);

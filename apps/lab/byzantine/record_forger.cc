@@ -182,6 +182,20 @@ TypedRecord RecordForger::invent() {
   return {number, std::move(value)};
 }
 
+TypedRecord RecordForger::recombine(StatementType type) {
+  const Type record = record_type(type);
+  return {type, any(place_of(record))};
+}
+
+TypedRecord RecordForger::vary(TypedRecord record) {
+  const std::vector<mommie::Slot>& slots = target_.program.records[record.type.value].fields;
+  if (slots.empty()) return record;
+  const std::size_t field = prng_.below(slots.size());
+  Value changed = other(place_of(slots[field].type, slots[field].name), record.value.list()[field]);
+  record.value.own_list()[field] = std::move(changed);
+  return record;
+}
+
 TypedRecord RecordForger::renamed(TypedRecord record, PrincipalId from, PrincipalId to) const {
   const std::vector<mommie::Slot>& slots = target_.program.records[record.type.value].fields;
   for (std::size_t i = 0; i < slots.size(); ++i) {

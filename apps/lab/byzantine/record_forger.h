@@ -41,6 +41,10 @@ class RecordForger {
   TypedRecord falsify(const TypedRecord& record, std::uint32_t story);
   /// A record of any type, in which numbers may be extreme.
   TypedRecord invent();
+  /// A record of that type that was seen, or that consists of values that were seen.
+  TypedRecord recombine(StatementType type);
+  /// The record with a seen or a nearby value in one of its fields. It is part of no story.
+  TypedRecord vary(TypedRecord record);
   /// The record with `to` in each of its own fields that names `from`.
   TypedRecord renamed(TypedRecord record, PrincipalId from, PrincipalId to) const;
   /// The record with `issuer` in the first of its own fields that names a principal.

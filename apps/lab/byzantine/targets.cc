@@ -2,6 +2,7 @@
 #include "apps/lab/byzantine/targets.h"
 
 #include <algorithm>
+#include <iterator>
 #include <utility>
 
 #include "apps/lang/mommie/compile.h"
@@ -144,6 +145,11 @@ Plan ByzantineTargets::drawn(const Plan& plan, std::uint64_t seed) const {
   std::erase_if(run.faults, adds_faulty_nodes);
   std::vector<Behaviour> all = listed_behaviours(plan.byzantine);
   std::erase_if(all, [&](Behaviour behaviour) { return !why_not(behaviour).empty(); });
+  // Steering takes as long as many other runs, so only a plan that asks for it has it in every run.
+  constexpr std::uint64_t runs_per_steered_run = 8;
+  const bool is_rationed = all.size() > 1 && (plan.swarm || !plan.byzantine.behaviours);
+  const bool steers =
+      is_rationed && std::erase(all, Behaviour::Steer) > 0 && seed % runs_per_steered_run == 0;
   std::vector<Behaviour> chosen = all;
   if (plan.swarm && !all.empty()) {
     Prng prng{seed ^ 0x62656861};
@@ -154,7 +160,13 @@ Plan ByzantineTargets::drawn(const Plan& plan, std::uint64_t seed) const {
       return behaviour != certain && ((on >> static_cast<unsigned>(behaviour)) & 1) == 0;
     });
   }
+  if (steers) chosen.push_back(Behaviour::Steer);
   run.byzantine.behaviours = std::move(chosen);
+  // The adversary chooses its own crashes, so a swarm does not take them from it.
+  const auto is_crash = [](const FaultPlan& one) { return one.fault == FaultClass::CrashRestart; };
+  if (run.byzantine.lists(Behaviour::Steer) && std::ranges::none_of(run.faults, is_crash)) {
+    std::ranges::copy_if(plan.faults, std::back_inserter(run.faults), is_crash);
+  }
   return run;
 }
 

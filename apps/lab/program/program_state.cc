@@ -65,11 +65,7 @@ StateParts ProgramState::apply(PrincipalId node, const RoleEvent& event) {
   const mommie::Role& role = program_.role(node);
   Member& member = members_[node.value];
   member.is_down = false;
-  StateParts changed = 0;
-  Reader in{event.variables};
-  for (std::uint32_t i = 0; i < role.variables.size(); ++i) {
-    changed |= assign(node, i, mommie::decode(program_.program(), role.variables[i].type, in));
-  }
+  StateParts changed = assign_all(node, event.variables);
   if (!event.transition) return changed;
   const mommie::Transition& transition = role.transitions[*event.transition];
   if (transition.trigger == mommie::TriggerForm::Input) {
@@ -103,10 +99,34 @@ StateParts ProgramState::add_faulty_statement(PrincipalId issuer, StatementType 
 StateParts ProgramState::crash(PrincipalId node) {
   const std::vector<mommie::Variable>& variables = program_.role(node).variables;
   members_[node.value].is_down = true;
+  members_[node.value].encoded = {};
+  members_[node.value].sizes.clear();
   StateParts changed = 0;
   for (std::uint32_t i = 0; i < variables.size(); ++i) {
     if (variables[i].is_volatile) changed |= assign(node, i, initial_[node.value][i]);
   }
+  return changed;
+}
+
+/// A firing changes few variables, and only those are decoded. No encoding of a value is a prefix
+/// of another.
+StateParts ProgramState::assign_all(PrincipalId node, const SharedBytes& encoded) {
+  const std::vector<mommie::Variable>& variables = program_.role(node).variables;
+  Member& member = members_[node.value];
+  member.sizes.resize(variables.size());
+  StateParts changed = 0;
+  Reader earlier{member.encoded};
+  ByteView rest = encoded.view();
+  for (std::uint32_t i = 0; i < variables.size(); ++i) {
+    const ByteView old = earlier.raw(member.sizes[i]);
+    if (old.empty() || old.size() > rest.size() || !equal(old, rest.first(old.size()))) {
+      Reader in{rest};
+      changed |= assign(node, i, mommie::decode(program_.program(), variables[i].type, in));
+      member.sizes[i] = rest.size() - in.remaining();
+    }
+    rest = rest.subspan(member.sizes[i]);
+  }
+  member.encoded = encoded;
   return changed;
 }
 

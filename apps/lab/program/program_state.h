@@ -29,6 +29,10 @@ class ProgramState final : public mommie::World {
     std::vector<std::set<mommie::Value>> inputs{};  ///< By port: the lists of arguments.
     std::vector<std::set<mommie::Value>> outputs{};
     bool is_down = false;
+    /// The variables of the latest event, and the bytes of each in it. Both are empty after a
+    /// crash.
+    SharedBytes encoded{};
+    std::vector<std::size_t> sizes{};
   };
 
   /// `program` outlives it.
@@ -74,6 +78,7 @@ class ProgramState final : public mommie::World {
   /// Null: `who` does not play that role.
   const mommie::PlayedRoles::Part* role_part(PrincipalId who, std::uint32_t role) const;
   StateParts part_of_own_port(PrincipalId node, bool is_output, std::uint32_t port) const;
+  StateParts assign_all(PrincipalId node, const SharedBytes& encoded);
   StateParts assign(PrincipalId node, std::uint32_t index, mommie::Value value);
   StateParts add_call(PrincipalId node, bool is_output, std::uint32_t port, ByteView arguments);
   std::vector<mommie::Said> published(std::uint32_t record, const PrincipalSet& issuers,

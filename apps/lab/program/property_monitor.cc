@@ -6,6 +6,7 @@
 
 #include "apps/lang/mommie/encode.h"
 #include "apps/lang/mommie/walk.h"
+#include "core/pool/undefined_note.h"
 
 namespace parley {
 namespace {
@@ -22,6 +23,18 @@ std::string declaration_of(const CheckedProperty& checked) {
 
 }  // namespace
 
+PropertyFailure undefined_failure(const CheckedProgram& program, PrincipalId node,
+                                  const Note& note) {
+  const UndefinedExpression where = undefined_expression_of(note);
+  const mommie::Transition& transition = program.role(node).transitions[where.transition];
+  const std::string part = note.declaration == &undefined_condition_note ? "the condition of " : "";
+  return {.name = transition.name,
+          .place = program.place_of(transition.span),
+          .what = part + "TRANSITION " + transition.name + " evaluates an undefined expression" +
+                  (where.line == 0 ? "" : " in line " + std::to_string(where.line)) + " at " +
+                  program.principals()[node.value]};
+}
+
 PropertyMonitor::PropertyMonitor(const CheckedProgram& program, const Selection& selection)
     : program_(program),
       state_(program, selection.faulty),
@@ -37,6 +50,21 @@ PropertyMonitor::PropertyMonitor(const CheckedProgram& program, const Selection&
     before_.emplace(program, selection.faulty).precede(state_);
   }
   evaluate(whole_state);
+}
+
+PropertyMonitor::PropertyMonitor(const PropertyMonitor& other)
+    : program_(other.program_),
+      state_(other.state_),
+      before_(other.before_),
+      evaluator_(program_.program(), program_.constants(), &state_, program_.hash()),
+      watched_(other.watched_),
+      latest_steps_(other.latest_steps_),
+      changed_by_faulty_(other.changed_by_faulty_),
+      changed_for_steps_(other.changed_for_steps_),
+      states_(other.states_),
+      failure_(other.failure_),
+      reports_undefined_(other.reports_undefined_) {
+  if (before_) before_->precede(state_);
 }
 
 void PropertyMonitor::on_event(PrincipalId node, const RoleEvent& event) {

@@ -13,6 +13,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/checkers/invariants.h"
 #include "apps/lab/program/program_state.h"
 
 namespace parley {
@@ -23,7 +24,15 @@ struct PropertyFailure {
   std::string place{};    ///< FILE:LINE
   std::string what{};     ///< "INVARIANT Never does not hold"
   std::string details{};  ///< Indented lines with the state and the last steps.
+
+  Violation as_violation(const CheckedProgram& program) const {
+    return {name, program.instance() + ", " + place + ": " + what + details};
+  }
 };
+
+/// Describes a member's note about an undefined expression in a condition or a body.
+PropertyFailure undefined_failure(const CheckedProgram& program, PrincipalId node,
+                                  const Note& note);
 
 class PropertyMonitor {
  public:
@@ -35,7 +44,7 @@ class PropertyMonitor {
   };
   /// Evaluates the initial state. `program` outlives the monitor.
   PropertyMonitor(const CheckedProgram& program, const Selection& selection);
-  PropertyMonitor(const PropertyMonitor&) = delete;
+  PropertyMonitor(const PropertyMonitor& other);
   PropertyMonitor& operator=(const PropertyMonitor&) = delete;
 
   /// Both do nothing after a failure. Precondition: `node` is a member.
@@ -44,6 +53,7 @@ class PropertyMonitor {
   /// A Byzantine node has signed a well-formed record. It is PUBLISHED from the next state on.
   void on_faulty_statement(PrincipalId issuer, StatementType type, ByteView record);
 
+  const ProgramState& state() const { return state_; }
   /// The number of states so far, which also numbers the current state.
   std::uint64_t states() const { return states_; }
   /// Whether a LEADSTO has been waiting for its consequence since that state or an earlier one.

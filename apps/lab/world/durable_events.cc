@@ -15,7 +15,8 @@ std::unique_ptr<Machine> serve_recorded_object(std::unique_ptr<Role> role,
   return serve_object(record_role(std::move(role)), spec);
 }
 
-/// Null if the machine runs no role, as with a plugin that was written by hand.
+}  // namespace
+
 const Role* role_in(const Machine* machine) {
   if (const auto* program = dynamic_cast<const RoleMachine*>(machine)) return &program->role();
   const auto* engine = dynamic_cast<const ObjectEngine*>(machine);
@@ -23,8 +24,6 @@ const Role* role_in(const Machine* machine) {
   const auto* backend = dynamic_cast<const RoleRunner*>(&engine->backend());
   return backend == nullptr ? nullptr : &backend->role();
 }
-
-}  // namespace
 
 RoleEngines recording_engines(std::set<std::string> instances) {
   return {std::move(instances), &run_recorded_role, &serve_recorded_object};

@@ -17,6 +17,9 @@ namespace parley {
 /// The engines under which the roles of these instances record their events.
 RoleEngines recording_engines(std::set<std::string> instances);
 
+/// Null if the machine runs no role, as with a plugin that was written by hand.
+const Role* role_in(const Machine* machine);
+
 class DurableEvents {
  public:
   /// Precondition: the instance runs on recording_engines, and the world observes steps.

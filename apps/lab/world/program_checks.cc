@@ -6,6 +6,7 @@
 
 #include "apps/lang/mommie/compile.h"
 #include "apps/lang/mommie/interpreted_program.h"
+#include "core/pool/notes.h"
 
 namespace parley {
 namespace {
@@ -34,12 +35,16 @@ CheckedPrograms::CheckedPrograms(const Deployment& deployment, const Catalogue& 
     CheckTally omitted{.kind = CheckKind::Invariant, .instance = instance};
     if (!compiled.ok || mommie::missing_constant(program, use.config) != nullptr) {
       omitted.why_not = "the .mommie source of plugin '" + use.name + "' is not available";
-    } else if (program.properties.empty() && program.audits.empty()) {
-      omitted.why_not = "its source declares no INVARIANT, AUDIT or PROPERTY";
+      return without_checks.push_back(std::move(omitted));
     }
-    if (!omitted.why_not.empty()) return without_checks.push_back(std::move(omitted));
+    const bool has_properties = !program.properties.empty() || !program.audits.empty();
+    if (!has_properties) {
+      omitted.why_not = "its source declares no INVARIANT, AUDIT or PROPERTY";
+      without_checks.push_back(std::move(omitted));
+    }
     mommie::Constants constants = mommie::constants_of(program, use.config);
-    programs.push_back(std::make_unique<const CheckedProgram>(CheckedProgram::Spec{
+    auto& list = has_properties ? programs : without_properties;
+    list.push_back(std::make_unique<const CheckedProgram>(CheckedProgram::Spec{
         instance, use.name, std::move(program), std::move(constants), principals, hash}));
   };
   for (const ObjectEntry& object : deployment.objects) {
@@ -55,10 +60,19 @@ CheckedPrograms::CheckedPrograms(const Deployment& deployment, const Catalogue& 
   }
 }
 
+const CheckedProgram* CheckedPrograms::find(std::string_view instance) const {
+  for (const auto* list : {&programs, &without_properties}) {
+    for (const auto& program : *list) {
+      if (program->instance() == instance) return program.get();
+    }
+  }
+  return nullptr;
+}
+
 ProgramChecks::ProgramChecks(const World& world, const Tables& tables,
                              const CheckedPrograms& programs, Disabled disabled,
                              const PrincipalSet& faulty)
-    : world_(world), programs_(programs), disabled_(std::move(disabled)) {
+    : world_(world), tables_(tables), programs_(programs), disabled_(std::move(disabled)) {
   const PropertyMonitor::Selection selection{.safety = disabled_.safety.empty(),
                                              .liveness = disabled_.liveness.empty(),
                                              .faulty = faulty,
@@ -168,12 +182,24 @@ void ProgramChecks::on_deadline() {
   }
 }
 
+std::optional<Violation> ProgramChecks::undefined_in(
+    PrincipalId node, const std::vector<NodeOutput::Noted>& notes) const {
+  for (const NodeOutput::Noted& noted : notes) {
+    const bool is_of_body = noted.note.declaration == &program_notes::undefined;
+    if (!is_of_body && noted.note.declaration != &undefined_condition_note) continue;
+    // A monitor reports a body together with the state.
+    if (is_of_body && std::ranges::count(watched_, noted.instance, &Watched::id) > 0) continue;
+    const CheckedProgram* program = programs_.find(tables_.instance(noted.instance)->name);
+    if (program == nullptr || !program->members().contains(node)) continue;
+    return undefined_failure(*program, node, noted.note).as_violation(*program);
+  }
+  return std::nullopt;
+}
+
 std::optional<Violation> ProgramChecks::violation() const {
   for (const Watched& watched : watched_) {
     const std::optional<PropertyFailure>& failure = watched.monitor.failure();
-    if (!failure) continue;
-    return Violation{failure->name, watched.program.instance() + ", " + failure->place + ": " +
-                                        failure->what + failure->details};
+    if (failure) return failure->as_violation(watched.program);
   }
   return std::nullopt;
 }

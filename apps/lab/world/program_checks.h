@@ -2,7 +2,7 @@
 //
 // Checks the INVARIANTs, AUDITs and PROPERTYs of a deployment's .mommie programs in a simulated
 // run, including those of programs that implement an object. It also decides how long the run
-// continues after the faults are healed (docs/testing/simulated-properties.md).
+// continues after the faults are healed (docs/testing/simulation.md).
 #pragma once
 
 #include <deque>
@@ -19,14 +19,18 @@
 
 namespace parley {
 
-/// The programs of a deployment that declare properties. All runs share them.
+/// The .mommie programs of a deployment. All runs share them.
 struct CheckedPrograms {
   /// `backend_sources` has the sources of compiled backends, by plugin name.
   CheckedPrograms(const Deployment& deployment, const Catalogue& catalogue,
                   const std::map<std::string, std::string>& backend_sources, HashFunction hash);
 
-  std::vector<std::unique_ptr<const CheckedProgram>> programs;
-  std::vector<CheckTally> without_checks;  ///< The other programs, each with the reason.
+  /// Null if the instance is in neither of the next two lists.
+  const CheckedProgram* find(std::string_view instance) const;
+
+  std::vector<std::unique_ptr<const CheckedProgram>> programs;  ///< Those that declare properties.
+  std::vector<std::unique_ptr<const CheckedProgram>> without_properties;
+  std::vector<CheckTally> without_checks;  ///< Why the others are not in `programs`.
 };
 
 class ProgramChecks {
@@ -60,6 +64,9 @@ class ProgramChecks {
   /// Gives each LEADSTO that is still waiting its verdict.
   void on_deadline();
 
+  /// The first undefined expression in the notes of a step that violation() will not report.
+  std::optional<Violation> undefined_in(PrincipalId node,
+                                        const std::vector<NodeOutput::Noted>& notes) const;
   std::optional<Violation> violation() const;
   void add_tallies(std::vector<CheckTally>& tallies) const;
 
@@ -87,6 +94,7 @@ class ProgramChecks {
   bool may_end(Watched& watched);
 
   const World& world_;
+  const Tables& tables_;
   const CheckedPrograms& programs_;
   Disabled disabled_;
   std::deque<Watched> watched_;

@@ -22,13 +22,16 @@ class Campaign {
     for (unsigned i = 1; i < bounds_.jobs; ++i) workers.emplace_back([this] { work(); });
     work();
     for (std::thread& worker : workers) worker.join();
+    // These follow a seed that was interrupted, and may have found a violation.
+    for (auto& [number, later] : finished_) add(std::move(later));
     return std::move(report_);
   }
 
  private:
   void work() {
     while (const std::optional<std::uint64_t> number = take()) {
-      RunReport run = simulator_.run(plan_, bounds_.first_seed + *number);
+      RunReport run = simulator_.run(plan_, bounds_.first_seed + *number, nullptr, is_late_);
+      if (run.is_interrupted) return;
       const std::scoped_lock lock{mutex_};
       finished_.emplace(*number, std::move(run));
       add_finished();
@@ -37,20 +40,22 @@ class Campaign {
 
   std::optional<std::uint64_t> take() {
     const std::scoped_lock lock{mutex_};
-    const bool late = bounds_.time_limit.count() != 0 &&
-                      std::chrono::steady_clock::now() - began_ >= bounds_.time_limit;
-    if (late || next_ == bounds_.seeds) return std::nullopt;
+    if ((is_late_ && is_late_()) || next_ == bounds_.seeds) return std::nullopt;
     if (report_.violations.size() >= bounds_.violations_max) return std::nullopt;
     return next_++;
+  }
+
+  void add(RunReport finished) {
+    // What other threads began before the limit was reached is not counted.
+    if (report_.violations.size() >= bounds_.violations_max) return;
+    if (bounds_.run_digests != nullptr) bounds_.run_digests->push_back(finished.digest);
+    report_.add(std::move(finished));
   }
 
   void add_finished() {
     for (auto first = finished_.begin(); first != finished_.end() && first->first == report_.runs;
          first = finished_.erase(first)) {
-      // What other threads began before the limit was reached is not counted.
-      if (report_.violations.size() >= bounds_.violations_max) return;
-      if (bounds_.run_digests != nullptr) bounds_.run_digests->push_back(first->second.digest);
-      report_.add(std::move(first->second));
+      add(std::move(first->second));
     }
     progress_(report_);
   }
@@ -59,7 +64,7 @@ class Campaign {
   const Plan& plan_;
   CampaignBounds bounds_;
   const CampaignProgress& progress_;
-  std::chrono::steady_clock::time_point began_ = std::chrono::steady_clock::now();
+  Interrupt is_late_ = interrupt_after(bounds_.time_limit);
   std::mutex mutex_;
   std::uint64_t next_ = 0;
   std::map<std::uint64_t, RunReport> finished_;
@@ -67,6 +72,14 @@ class Campaign {
 };
 
 }  // namespace
+
+Interrupt interrupt_after(std::chrono::seconds limit) {
+  if (limit.count() == 0) return {};
+  return [limit, began = std::chrono::steady_clock::now()] {
+    return std::chrono::floor<std::chrono::seconds>(std::chrono::steady_clock::now() - began) >=
+           limit;
+  };
+}
 
 CampaignReport run_campaign(const Simulator& simulator, const Plan& plan,
                             const CampaignBounds& bounds, const CampaignProgress& progress) {

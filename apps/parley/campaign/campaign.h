@@ -23,6 +23,9 @@ struct CampaignBounds {
   std::vector<std::uint64_t>* run_digests = nullptr;
 };
 
+/// Interrupts once that much time has passed from now. 0: never.
+Interrupt interrupt_after(std::chrono::seconds limit);
+
 /// Called in the order of seeds, from one thread at a time.
 using CampaignProgress = std::function<void(const CampaignReport&)>;
 

@@ -265,6 +265,7 @@ void read_byzantine(Section& section, ByzantinePlan& plan) {
   plan.count = 1;
   section.number("count", plan.count, 0, limits::principals_count_max);
   section.texts("among", plan.among);
+  section.number("steer_steps", plan.steer_steps, 1, 1'000'000'000);
   std::vector<Behaviour> behaviours;
   for (const std::size_t position : section.choices("behaviours", behaviour_names)) {
     behaviours.push_back(static_cast<Behaviour>(position));

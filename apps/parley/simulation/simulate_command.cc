@@ -91,12 +91,13 @@ Status apply(const SimulateRequest& request, Plan& plan) {
 
 /// A single run with its trace and what its processes were told, as a campaign of one.
 Result<CampaignReport> run_traced(const Simulator& simulator, const Plan& plan,
-                                  const std::string& path) {
+                                  const SimulateRequest& request) {
   TraceFiles files{simulator.tables()};
   CampaignReport report;
-  RunReport run = simulator.run(plan, plan.first_seed, &files);
-  Result<std::vector<std::filesystem::path>> written = files.write(path, run.histories);
-  report.add(std::move(run));
+  RunReport run = simulator.run(plan, plan.first_seed, &files,
+                                interrupt_after(std::chrono::seconds{request.time_limit}));
+  Result<std::vector<std::filesystem::path>> written = files.write(request.trace, run.histories);
+  if (!run.is_interrupted) report.add(std::move(run));
   if (!written) return written.error();
   for (const std::filesystem::path& file : *written) fmt::print(stderr, "{}\n", file.string());
   return report;
@@ -104,7 +105,7 @@ Result<CampaignReport> run_traced(const Simulator& simulator, const Plan& plan,
 
 Result<CampaignReport> run_all(const SimulateRequest& request, const Simulator& simulator,
                                const Plan& plan, std::optional<ShardRecord>& shard) {
-  if (!request.trace.empty()) return run_traced(simulator, plan, request.trace);
+  if (!request.trace.empty()) return run_traced(simulator, plan, request);
   const std::string seeds = count_text(plan.seeds, "seed");
   ProgressLine line{"0 of " + seeds};
   const auto show = [&](const CampaignReport& report) {

@@ -92,7 +92,7 @@ void add_simulate(CLI::App& app, Action& action) {
   verb->add_option("--trace", request->trace,
                    "Write the seed's traces to PREFIX.<node>.<incarnation>");
   verb->add_option("--time-limit", request->time_limit,
-                   "Start no new seed after this many seconds");
+                   "Stop after this many seconds, also within a seed");
   verb->add_option("-j,--jobs", request->jobs, "Threads")->check(CLI::Range(1, 256));
   verb->add_flag("--ideal", request->ideal, "Use the 'ideal' authenticator, which is faster");
   verb->add_flag_callback(

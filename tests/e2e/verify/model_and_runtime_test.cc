@@ -8,6 +8,7 @@
 
 #include <filesystem>
 #include <fstream>
+#include <tuple>
 
 #include "tests/e2e/process.h"
 
@@ -86,6 +87,27 @@ TEST_F(ModelAndRuntimeTest, TheCheckerAndTheSimulatorAgree) {
     const Finished run =
         run_parley("simulate --faults none --seeds 4 " + save("edge.toml", two_nodes));
     EXPECT_EQ(run.status, one.simulated) << run.output;
+  }
+}
+
+TEST_F(ModelAndRuntimeTest, AProgramWithoutPropertiesDoesNotPassIfItIsUndefinedOrNeverEnds) {
+  const std::tuple<const char*, const char*, int, const char*> cases[] = {
+      {"@@{ x <- 1 DIV x; @@}", "", 1,
+       ": TRANSITION T evaluates an undefined expression in line 1"},
+      {"WHERE 1 DIV x > 0 @@{ x <- 1; @@}", "", 1,
+       "the condition of TRANSITION T evaluates an undefined"},
+      {"@@{ x <- 1; @@} TRANSITION Spin WHERE x > 0 @@{ x <- 3 - x; @@}", " --time-limit 1", 3,
+       "only 0 of"},
+  };
+  const std::string start =
+      "PROGRAM Edge; CONSTANT Set<Principal> N; "
+      "ROLE Node : N { VAR Int x = 0; INPUT go(); TRANSITION T WHEN INPUT go() ";
+  for (const auto& [rest, options, status, report] : cases) {
+    save("edge.mommie", start + rest + '}');
+    const Finished run =
+        run_parley("simulate --faults none " + save("edge.toml", two_nodes) + options);
+    EXPECT_EQ(run.status, status) << run.output;
+    EXPECT_THAT(run.output, ::testing::HasSubstr(report));
   }
 }
 

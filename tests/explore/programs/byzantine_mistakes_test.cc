@@ -81,10 +81,10 @@ const Mistake mistakes[] = {
     {"a restart forgets votes", restart, "VAR Set<Nat> voted", "VOLATILE VAR Set<Nat> voted",
      "OneCertificate"},
     {"a small quorum", one_view, "DIV 2 + 1", "DIV 2", "OneCertificate"},
-    {"no lock", forking, "VIEW(p.justify) >= locked", "TRUE", "Final"},
+    {"no lock", forking, "VIEW(p.justify) >= locked", "TRUE", "NoFork"},
     {"a two-chain commit", forking,
      "LEN(chain) - 3 {\n      IF chain[i + 2].view == chain[i].view + 2",
-     "LEN(chain) - 2 {\n      IF chain[i + 1].view == chain[i].view + 1", "Final"},
+     "LEN(chain) - 2 {\n      IF chain[i + 1].view == chain[i].view + 1", "NoFork"},
 };
 
 class ByzantineMistakesTest : public ::testing::TestWithParam<Mistake> {};

@@ -79,9 +79,14 @@ Plan only(Behaviour behaviour, std::vector<std::string> among, std::uint32_t cou
   return plan;
 }
 
+/// tests/sim/byzantine/mistakes.py has the searches of full length.
+constexpr std::uint32_t short_search = 1'000;
+
 Plan plan_in(const std::string& file) {
   const std::string path = "tests/sim/byzantine/" + file;
-  return read_plan({path, text_of_file(path)}).plan.value();
+  Plan plan = read_plan({path, text_of_file(path)}).plan.value();
+  plan.byzantine.steer_steps = short_search;
+  return plan;
 }
 
 /// Stops at the first violation.
@@ -212,6 +217,7 @@ TEST(ByzantineTest, MoreThanFColludingNodesBreakACorrectProgram) {
 Plan swarm() {
   Plan plan = default_plan();
   plan.byzantine.count = 1;
+  plan.byzantine.steer_steps = short_search;
   return plan;
 }
 

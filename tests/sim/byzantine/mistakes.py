@@ -1,0 +1,110 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Seeds mistakes in Byzantine protocols, and requires `parley simulate` to find each.
+
+By default, only the adversary runs, from a seed that finds the mistake soon. With --search, the
+command gets no hint, and the table shows the processor time that it needs.
+"""
+import argparse
+import json
+import os
+import re
+import shutil
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+from typing import Any, NamedTuple
+
+HERE = Path(__file__).resolve().parent
+EXAMPLES = HERE.parents[2] / "apps/examples"
+SAFETY = {"agreement", "Agreement", "OneCertificate", "NoFork", "Final"}
+ADVERSARY_ONLY = "--behaviours steer --faults crash_restart --ticks 1 --clients 1".split()
+SEARCHES_MAX = 24
+SEEDS_PER_SEARCH = 8
+
+
+class Mistake(NamedTuple):
+    program: str
+    name: str
+    seed: int
+    text: str
+    replacement: str
+
+
+MISTAKES = [
+    Mistake("pbft", "the oldest certificate", 6, "MAX({k.view", "MIN({k.view"),
+    Mistake("pbft", "view changes of older views", 1, "c.view == n.view", "c.view <= n.view"),
+    Mistake("pbft", "an unchecked fetched batch", 1,
+            "WHERE MISSING(c.batch)", "WHERE applied IN KEYS(decided) AND NOT HELD"),
+    Mistake("pbft", "volatile certificates", 1,
+            "VAR Map<Nat, Prepared>", "VOLATILE VAR Map<Nat, Prepared>"),
+    Mistake("hotstuff", "no lock", 4, "VIEW(p.justify) >= locked", "TRUE"),
+    Mistake("hotstuff", "a commit without consecutive views", 6,
+            "chain[i + 2].view == chain[i].view + 2", "TRUE"),
+    Mistake("hotstuff", "a volatile lock", 2, "VAR Nat locked", "VOLATILE VAR Nat locked"),
+    Mistake("hotstuff", "a volatile vote", 3, "VAR Nat voted", "VOLATILE VAR Nat voted"),
+    Mistake("tendermint", "no lock", 3, "lockedRound <= since OR locked == SOME(v)", "TRUE"),
+]
+
+
+def deploy(mistake: Mistake, folder: Path) -> Path:
+    """Writes the program with the mistake, and returns a deployment that interprets it."""
+    name = mistake.program
+    home = EXAMPLES / name if (EXAMPLES / name).is_dir() else HERE
+    source = (home / f"{name}.mommie").read_text()
+    if source.count(mistake.text) != 1:
+        sys.exit(f"{name}.mommie: expected '{mistake.text}' once; update the table of mistakes")
+    (folder / f"{name}.mommie").write_text(source.replace(mistake.text, mistake.replacement))
+    deployment = folder / f"{name}.toml"
+    text = (HERE / deployment.name).read_text()
+    deployment.write_text(re.sub(r'^use = "(\w+)"', r'source = "\1.mommie"', text, flags=re.M))
+    return deployment
+
+
+def simulate(parley: str, deployment: Path, *options: str) -> Any:
+    command = [parley, "simulate", str(deployment), "--byzantine", "1", "--json", *options]
+    done = subprocess.run(command, capture_output=True, text=True, check=False)
+    if done.returncode not in (0, 1):
+        sys.exit(f"{' '.join(command)}: status {done.returncode}\n{done.stdout}{done.stderr}")
+    return json.loads(done.stdout)
+
+
+def find(parley: str, deployment: Path, hint: int | None) -> str | None:
+    """Describes the first violation of safety."""
+    for search in range(SEARCHES_MAX):
+        if hint is None:
+            options = [f"--first={1 + search * SEEDS_PER_SEARCH}", f"--seeds={SEEDS_PER_SEARCH}"]
+        else:
+            options = [f"--seed={hint + search}", *ADVERSARY_ONLY]
+        for violation in simulate(parley, deployment, *options)["violations"]:
+            if violation["invariant"] in SAFETY:
+                return f"seed {violation['seed']} violates {violation['invariant']}"
+    return None
+
+
+def main() -> int:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("parley")
+    parser.add_argument("--search", action="store_true")
+    options = parser.parse_args()
+    failed = False
+    with tempfile.TemporaryDirectory() as scratch:
+        # Both backends import their client from a folder of this name.
+        folder = shutil.copytree(EXAMPLES / "pbft", Path(scratch) / "pbft")
+        for mistake in MISTAKES:
+            began = os.times().children_user
+            hint = None if options.search else mistake.seed
+            found = find(options.parley, deploy(mistake, folder), hint)
+            seconds = os.times().children_user - began
+            print(f"{mistake.program}, {mistake.name}: {found or 'NOT FOUND'}, {seconds:.1f} s")
+            failed |= found is None
+    for name, seed in {mistake.program: mistake.seed for mistake in MISTAKES}.items():
+        report = simulate(options.parley, HERE / f"{name}.toml", f"--seed={seed}", *ADVERSARY_ONLY)
+        rounds = report["behaviours"][0]["actions"]
+        print(f"{name}, unchanged: {report['violations'] or 'no violation'} in {rounds} rounds")
+        failed |= bool(report["violations"]) or rounds == 0
+    return int(failed)
+
+
+if __name__ == "__main__":
+    sys.exit(main())
