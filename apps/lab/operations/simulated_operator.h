@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Plays an operator while the faults of a plan happen (docs/testing/store-simulation.md). Each seed draws a
-// script: late first starts, growth, the replacement of every initial member, restarts, a rolling
-// upgrade, emptied disks, and a directory from another cluster. A step is repeated until it is
-// done, so the script may continue after the faults have been healed.
+// Plays an operator while the faults of a plan happen (docs/testing/store-simulation.md). Each seed
+// draws a script: late first starts, growth, the replacement of every initial member, restarts, a
+// rolling upgrade, emptied disks, and a directory from another cluster. A step is repeated until it
+// is done, so the script may continue after the faults have been healed.
 #pragma once
 
 #include <deque>

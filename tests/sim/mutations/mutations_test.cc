@@ -2,7 +2,8 @@
 //
 // Every known mistake of every backend (their mutation.h), built as a module of its own,
 // is caught, and the backend as it is is accused of none. Prints by which check, at
-// which seed and after how many steps; docs/plugins/backend-suite.md says what each row is there for.
+// which seed and after how many steps; docs/plugins/backend-suite.md says what each row is there
+// for.
 #include <gtest/gtest.h>
 
 #include <algorithm>
