@@ -111,7 +111,7 @@ TEST_F(ModelAndRuntimeTest, AProgramWithoutPropertiesDoesNotPassIfItIsUndefinedO
   }
 }
 
-TEST_F(ModelAndRuntimeTest, APullCanSeeACallThatIsLost) {
+TEST_F(ModelAndRuntimeTest, APullCanSeeALostCallOrMissACommittedOne) {
   const std::string source = R"(
     ADO Flag {
       shared Bool up := FALSE;
@@ -127,11 +127,13 @@ TEST_F(ModelAndRuntimeTest, APullCanSeeACallThatIsLost) {
         return seen;
       }
     }
-    TEST t OF Hasty { a: raise(); b: look(), look(); FAIL <= )";
-  EXPECT_EQ(run_parley("check " + save("edge.ado", source + "0; }")).status, 0);
-  const Finished run = run_parley("check " + save("edge.ado", source + "1; }"));
-  EXPECT_EQ(run.status, 1);
-  EXPECT_THAT(run.output, ::testing::HasSubstr("on the uncommitted call of a"));
+    TEST t OF Hasty { )";
+  for (const char* clients : {"a: raise(); b: look(), look();", "a: raise(), look();"}) {
+    EXPECT_EQ(run_parley("check " + save("edge.ado", source + clients + '}')).status, 0);
+    const Finished run = run_parley("check " + save("edge.ado", source + clients + "FAIL <= 1; }"));
+    EXPECT_EQ(run.status, 1);
+    EXPECT_THAT(run.output, ::testing::HasSubstr("from the deposed leader"));
+  }
 }
 
 }  // namespace

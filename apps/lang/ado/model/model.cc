@@ -12,7 +12,7 @@ namespace parley::ado {
 namespace model {
 namespace {
 
-/// Each site has at most four outcomes and a crash, and the checker numbers transitions with 16
+/// Each site has at most six outcomes and a crash, and the checker numbers transitions with 16
 /// bits. The code that checks REFINES grows with the square of the number of clients.
 constexpr std::size_t sites_max = 2'000;
 constexpr std::size_t clients_max = 16;
@@ -127,6 +127,7 @@ Model Builder::build() {
   for (const ObjectState& object : objects_) {
     for (const std::uint32_t method : object.late_methods) add_late_call(object, method);
     if (!object.branches.empty()) add_late_branch(object);
+    if (object.deposed) add_deposed_leader(object);
   }
   add_properties();
   model_.expected = test_.expected;
@@ -236,9 +237,17 @@ void Builder::declare_object(std::uint32_t part, std::uint32_t index) {
     }
   }
   object.call_type = index > 0 ? objects_.back().call_type : records_.declare("Call", call);
-  if (!object.late_methods.empty()) {
+  const bool may_be_deposed = is_pulled && test_.failures > 0;
+  if (!object.late_methods.empty() || may_be_deposed) {
     const Type late = records_.declare("Late", {{"call", object.call_type}, {"copy", number}});
-    object.late = variable(name + " late", records_.least(set_of(late)));
+    if (!object.late_methods.empty())
+      object.late = variable(name + " late", records_.least(set_of(late)));
+    if (may_be_deposed) {
+      const mommie::Frame fields{
+          {"exists", {TypeKind::Bool}}, {"tip", object.committed.type}, {"calls", set_of(late)}};
+      object.deposed =
+          variable(name + " deposed", records_.least(records_.declare("Deposed", fields)));
+    }
   }
   if (is_pulled) {
     const Type& state = object.committed.type;

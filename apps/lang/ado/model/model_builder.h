@@ -2,7 +2,8 @@
 //
 // The inside of build_model(), for the model*.cc files only. model.cc declares the state and the
 // properties, model_clients.cc runs procedures, model_outcomes.cc lists the outcomes of remote
-// steps, model_objects.cc changes objects, and model_refines.cc checks linearizability.
+// steps, model_objects.cc changes objects, model_deposed.cc lets former leaders answer pulls, and
+// model_refines.cc checks linearizability.
 #pragma once
 
 #include "apps/lang/ado/model/model.h"
@@ -25,6 +26,11 @@ struct BranchField {
 struct CallField {
   enum : std::uint8_t { method, caller, arguments };
 };
+/// The fields of a deposed leader. `tip` is the state at the end of its log, and `calls` is the set
+/// of (call, number of the copy) that it has logged since it was deposed.
+struct DeposedField {
+  enum : std::uint8_t { exists, tip, calls };
+};
 
 struct ObjectState {
   std::string name;  ///< Such as "rms[0]".
@@ -41,6 +47,7 @@ struct ObjectState {
   /// the `values` of branches whose push was Unknown.
   Exprs branches{};
   Expr doubtful{};
+  std::optional<Expr> deposed{};  ///< Only if a procedure pulls, and a step may fail.
 };
 
 /// A procedure that some client calls.
@@ -138,9 +145,7 @@ class Builder {
   // model_outcomes.cc
   void add_outcomes(const Site& site);
   void add_call(const Site& site);
-  static std::vector<Site> rival_sites(const Site& site, const ClientState& other);
   void add_pull(const Site& site);
-  void add_pulls_on_lost_calls(const Site& site);
   void add_invoke(const Site& site);
   void add_push(const Site& site);
   void remark_call(Code& code, const Site& site);
@@ -170,6 +175,16 @@ class Builder {
   Expr late_calls(Code& code, const ObjectState& object, std::uint32_t method) const;
   void add_late_call(const ObjectState& object, std::uint32_t method);
   void add_late_branch(const ObjectState& object);
+
+  // model_deposed.cc
+  static std::vector<Site> sites_at(const ObjectState& object, const ClientState& client);
+  void add_deposed_leader(const ObjectState& object);
+  void add_lost_request(const Site& site);
+  void add_deposition(const ObjectState& object, const std::string& detail, Exprs guards,
+                      const std::function<Expr(Code&)>& state);
+  void add_lost_call(const ObjectState& object, std::uint32_t method, const std::string& what,
+                     Exprs guards, const std::function<Expr(Code&)>& candidates);
+  void add_deposed_pulls(const Site& site);
 
   // model_refines.cc
   void declare_linearizations();

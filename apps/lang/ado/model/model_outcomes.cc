@@ -44,26 +44,13 @@ Exprs Builder::no_result(const Site& site) const {
   return type ? Exprs{records_.least(*type)} : Exprs{};
 }
 
-/// The steps at which another client can wait for the same object.
-std::vector<Site> Builder::rival_sites(const Site& site, const ClientState& other) {
-  std::vector<Site> sites;
-  if (other.number == site.client.number) return sites;
-  for (const Usage& usage : other.usages) {
-    for (const auto& [step, position] : usage.routine->positions) {
-      const Site theirs{other, usage, step, site.object};
-      if (!is_local(theirs.source()) && theirs.source().part == site.object->part)
-        sites.push_back(theirs);
-    }
-  }
-  return sites;
-}
-
 /// Whether another client has a request or a branch at the same object.
 Expr Builder::is_raced(const Site& site) const {
   Exprs ways;
   for (const ClientState& other : clients_) {
     if (other.number == site.client.number) continue;
-    for (const Site& theirs : rival_sites(site, other)) ways.push_back(all_of(waits_at(theirs)));
+    for (const Site& theirs : sites_at(*site.object, other))
+      ways.push_back(all_of(waits_at(theirs)));
     if (!site.object->branches.empty())
       ways.push_back(is_alive(site.object->branches[other.number]));
   }
@@ -168,48 +155,7 @@ void Builder::add_pull(const Site& site) {
                      .effect = failure(AnswerStatus::Preempted)});
   add_outcome(site,
               {.title = "NoQuorum", .fails = true, .effect = failure(AnswerStatus::NoQuorum)});
-  if (test_.failures > 0) add_pulls_on_lost_calls(site);
-}
-
-/// A leader answers a pull from its log, which may end with a call that the next leader drops. The
-/// branch can then be read but not pushed. The call itself may still commit later.
-void Builder::add_pulls_on_lost_calls(const Site& site) {
-  const ObjectState& object = *site.object;
-  const auto open = [&](Code& code, std::uint32_t method, const Exprs& arguments) {
-    const Expr tip = apply(code, *object.type, method, object.committed, arguments).state;
-    remark(code, Model::Remark::Kind::Result, "a branch that begins at {}", {tip});
-    contest(code, object);
-    code.assign(site.branch(), records_.changed(records_.least(site.branch().type),
-                                                {{BranchField::phase, phase(Phase::Overtaken)},
-                                                 {BranchField::tip, tip}}));
-    return answer(AnswerStatus::Ok, {});
-  };
-  for (const std::uint32_t method : object.late_methods) {
-    const auto effect = [&](Code& code) {
-      code.require(negation(is_empty(late_calls(code, object, method))));
-      return open(
-          code, method,
-          arguments_in(object, method, code.choose("call", late_calls(code, object, method))));
-    };
-    add_outcome(site, {.title = "Ok, on a late " + object.type->methods[method].name,
-                       .fails = true,
-                       .is_dependable = false,
-                       .effect = effect});
-  }
-  for (const ClientState& other : clients_) {
-    for (const Site& theirs : rival_sites(site, other)) {
-      const Step& step = theirs.source();
-      if (step.kind > StepKind::AtMostOnce || object.type->methods[step.method].reads_only)
-        continue;
-      const auto effect = [&](Code& code) { return open(code, step.method, arguments_of(theirs)); };
-      add_outcome(site, {.title = "Ok, on the uncommitted call of " + theirs.client.name +
-                                  " in line " + std::to_string(step.span.begin.line),
-                         .guards = waits_at(theirs),
-                         .fails = true,
-                         .is_dependable = false,
-                         .effect = effect});
-    }
-  }
+  if (object.deposed) add_deposed_pulls(site);
 }
 
 /// A backend need not notice that a branch is overtaken before its push.
