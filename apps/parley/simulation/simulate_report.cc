@@ -106,7 +106,8 @@ std::string violation_text(const SimulateOutcome& outcome, const RunReport& run)
 std::string summary(const SimulateOutcome& outcome) {
   const CampaignReport& report = outcome.report;
   std::string out = count_text(report.violations.size(), "violation");
-  if (std::none_of(report.checks.begin(), report.checks.end(),
+  if (report.violations.empty() &&
+      std::none_of(report.checks.begin(), report.checks.end(),
                    [](const CheckTally& check) { return check.evaluations > 0; })) {
     out += ", but nothing was checked";
   }

@@ -26,6 +26,7 @@ const Scenario false_reply{"pbft/checks/scenarios.mommie", "false_reply"};
 const Scenario restart{"pbft/checks/scenarios.mommie", "restart"};
 const Scenario one_view{"hotstuff/hotstuff.mommie", "one_view"};
 const Scenario forking{"hotstuff/checks/scenarios.mommie", "fork"};
+const Scenario second_vote{"hotstuff/checks/scenarios.mommie", "second_vote"};
 
 std::string text_of(const Scenario& scenario) {
   return program_at(source_root() + "/apps/examples/" + scenario.file).text;
@@ -55,8 +56,8 @@ TEST_P(ByzantineScenariosTest, TheUnchangedProgramHolds) {
 
 // tests/tlc/table.sh checks byzantine_primary and one_view.
 INSTANTIATE_TEST_SUITE_P(All, ByzantineScenariosTest,
-                         ::testing::Values(old_primary, new_primary, false_reply, restart,
-                                           forking));
+                         ::testing::Values(old_primary, new_primary, false_reply, restart, forking,
+                                           second_vote));
 
 struct Mistake {
   std::string name;
@@ -81,6 +82,8 @@ const Mistake mistakes[] = {
     {"a restart forgets votes", restart, "VAR Set<Nat> voted", "VOLATILE VAR Set<Nat> voted",
      "OneCertificate"},
     {"a small quorum", one_view, "DIV 2 + 1", "DIV 2", "OneCertificate"},
+    {"a restart forgets the vote", second_vote, "VAR Nat voted", "VOLATILE VAR Nat voted",
+     "OneCertificate"},
     {"no lock", forking, "VIEW(p.justify) >= locked", "TRUE", "NoFork"},
     {"a two-chain commit", forking,
      "LEN(chain) - 3 {\n      IF chain[i + 2].view == chain[i].view + 2",
