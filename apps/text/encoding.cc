@@ -17,7 +17,7 @@ struct Lookalike {
 };
 
 constexpr const char* use_a_space = "replace it with an ordinary space";
-constexpr std::array<Lookalike, 13> lookalikes{{
+constexpr std::array<Lookalike, 12> lookalikes{{
     {0x00A0, 0x00A0, "a no-break space", use_a_space},
     {0x00AD, 0x00AD, "a soft hyphen", "delete it"},
     {0x2000, 0x200A, "a typographic space", use_a_space},
@@ -28,7 +28,6 @@ constexpr std::array<Lookalike, 13> lookalikes{{
     {0x202A, 0x202E, "a text direction mark", "delete it"},
     {0x202F, 0x202F, "a narrow no-break space", use_a_space},
     {0x2060, 0x2069, "a zero-width character", "delete it"},
-    {0x2212, 0x2212, "a typographic minus", "replace it with a hyphen"},
     {0x3000, 0x3000, "an ideographic space", use_a_space},
     {0xFEFF, 0xFEFF, "a byte order mark", "delete it"},
 }};
