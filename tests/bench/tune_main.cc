@@ -2,7 +2,7 @@
 //
 // How good `parley tune` is for the pbft store: its search compared with exhaustive search on three
 // networks, and its predictions compared with real processes on loopback.
-// docs/performance/tuning.md explains the columns.
+// docs/performance/protocols.md explains the columns.
 #include <unistd.h>
 
 #include <cmath>
