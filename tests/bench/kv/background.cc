@@ -104,18 +104,22 @@ class Run {
   }
 
   /// Writes until the leader begins a snapshot, which multiplies the bytes that a burst causes.
-  void provoke_snapshot() {
+  /// Returns the number of snapshots before that one.
+  double provoke_snapshot() {
+    double completed = 0;
     std::vector<double> bursts;
     while (error_.empty()) {
+      completed = snapshots(leader_);
       const double before = bytes_written_by(system_.pid(leader_));
       load({.pipeline = 64,
             .warm_up = Seconds{0},
             .duration = work_time_max,
             .requests = burst_size});
       bursts.push_back(bytes_written_by(system_.pid(leader_)) - before);
-      if (bursts.back() > 1.7 * median(bursts)) return;
+      if (bursts.back() > 1.7 * median(bursts) && snapshots(leader_) == completed) break;
       if (bursts.size() * burst_size > 4 * keys_) error_ = "the leader began no snapshot";
     }
+    return completed;
   }
 
   /// `work` runs in another thread, and returns whether it succeeded.
@@ -165,15 +169,13 @@ class Run {
   }
 
   void run_round() {
-    provoke_snapshot();
-    const double before = snapshots(leader_);
+    const double before = provoke_snapshot();
     during("A snapshot", [&] { return wait_for([&] { return snapshots(leader_) > before; }); });
     settle();
     during(baseline, [&] {
       std::this_thread::sleep_for(setting_.duration);
       return true;
     });
-    if (snapshots(leader_) > before + 1) error_ = "a snapshot disturbed the baseline; raise --keys";
     during("A state comparison", [&] { return run_command("verify", ""); });
     during("An export", [&] { return run_command("export", "kv.state"); });
     const std::filesystem::path directory = folder_ / fmt::format("backup{}", seed_);
@@ -181,6 +183,7 @@ class Run {
     reload_with("");
     std::filesystem::remove(folder_ / "kv.state");
     settle();
+    if (snapshots(leader_) > before + 1) error_ = "a snapshot disturbed other work; raise --keys";
   }
 
   json report() const {

@@ -90,6 +90,13 @@ class Comparison {
         }
       }
     }
+    for (Peer& peer : peers_) {
+      if (!peer.error.empty() ||
+          peer.system->leader() == peer.system->node_at(peer.target.addresses.front()))
+        continue;
+      peer.error = "the leader changed during the run";
+      peer.points.clear();
+    }
   }
 
   /// Prints what is missing, and returns all results. `labels` names the points.
