@@ -30,7 +30,8 @@ PROOFS = {
     "multi_paxos": "multi_paxos/proof/multi_paxos_proof.mommie",
 }
 OPTIONS = {"multi_paxos": ["--assume-no-overflow"]}
-CHECK_OPTIONS = {"multi_paxos": ["--test", "restarting"]}
+# Their other TESTs are too large to repeat for every mutant.
+CHECK_OPTIONS = {"paxos": ["--test", "two_proposers"], "multi_paxos": ["--test", "restarting"]}
 
 MISTAKES = [
     Mistake("paxos", "THEN mine ELSE last.voted", "THEN mine ELSE mine", "Choose"),
