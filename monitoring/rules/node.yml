@@ -164,7 +164,7 @@ groups:
         for: 2h
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} has not been able to compare all replicas of {{ $labels.object }} for two hours"
+          summary: "{{ $labels.instance }} cannot compare all replicas of {{ $labels.object }}"
           description: "A difference would go unnoticed. Run parley objects verify to see the reason."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleyreplicasnotcompared"
 
@@ -228,6 +228,35 @@ groups:
           summary: "{{ $labels.instance }} refused to reload its configuration"
           description: "It still runs the previous one, and may fail at its next start. Its log gives the reason."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleyreloadrefused"
+
+      - alert: ParleyApplyStuck
+        expr: >-
+          max by (job, deployment, namespace, service) (parley_apply_steps_remaining > 0
+          and changes(parley_apply_steps_remaining[5m]) == 0 and changes(parley_apply_revision[5m]) == 0)
+        for: 10m
+        labels: { severity: warning }
+        annotations:
+          summary: "parley apply has not finished its current step; steps left: {{ $value }}"
+          description: "Run parley apply again to see what it waits for, or cancel the change with --cancel."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleyapplystuck"
+
+      - alert: ParleyRevisionRefused
+        expr: parley_apply_refused == 1
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot run the applied revision"
+          description: "Its log gives the reason, such as a missing plugin or key."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleyrevisionrefused"
+
+      - alert: ParleyRedisCertificateExpiring
+        expr: parley_resp_certificate_expiry_timestamp_seconds - time() < 21 * 24 * 3600
+        for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "the certificate of the Redis port of {{ $labels.instance }} expires within 21 days, or has expired"
+          description: "Clients refuse an expired certificate. Renew it and reload the node."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleyrediscertificateexpiring"
 
       - alert: ParleyCertificateExpiring
         expr: 0 < parley_link_certificate_expiry_timestamp_seconds - time() < 21 * 24 * 3600
@@ -318,6 +347,17 @@ groups:
           summary: "{{ $labels.instance }} drops {{ $value | humanize }} frames per second"
           description: "A peer does not keep up, or frames are longer than limits.frame_size_max."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleylinkdrops"
+
+      - alert: ParleyLinkCut
+        expr: >-
+          parley_peer_reachable == 0 and on (job, deployment, namespace, service, peer)
+          label_replace(up == 1, "peer", "$1", "instance", "(.*)")
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} cannot reach {{ $labels.peer }}, which is running"
+          description: "The cluster may tolerate fewer failures. Check the network between the two nodes."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleylinkcut"
 
       - alert: ParleyLinkFlaps
         expr: increase(parley_link_connects_total[15m]) > 5
@@ -411,11 +451,16 @@ groups:
           description: "Later writes cannot be restored from this node's files. Its log names the cause."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleybackupstale"
 
+      # The last part finds a deployment whose targets have vanished while another's remain.
       - alert: ParleyMetricsAbsent
-        expr: absent(up{job="parley"}) or (up{job="parley"} == 1 unless parley_ready)
+        expr: >-
+          absent(up{job="parley"}) or (up{job="parley"} == 1 unless parley_ready)
+          or (count by (job, deployment, namespace, service)
+          (last_over_time(up{job="parley", deployment!=""}[1h]) or last_over_time(up{job="parley", service!=""}[1h]))
+          unless on (job, deployment, namespace, service) up)
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "Prometheus receives no metrics from {{ or $labels.instance `any node` }}"
+          summary: "Prometheus receives no metrics from {{ or $labels.instance $labels.deployment $labels.service `any node` }}"
           description: "No other alert can fire without metrics. Check the scrape targets."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleymetricsabsent"

@@ -495,3 +495,31 @@ tests:
         exp_samples:
           - { labels: '{alertname="ParleyTooFewMembers",namespace="west"}', value: 1 }
           - { labels: '{alertname="ParleyMetricsAbsent"}', value: 1 }
+
+  - name: a link is cut only if the peer runs, and an apply is stuck only if it does not advance
+    interval: 1m
+    input_series:
+      - { series: 'up{job="parley",deployment="blue",instance="r2"}', values: 1x20 }
+      - { series: 'parley_ready{job="parley",deployment="blue",instance="r2"}', values: 1x20 }
+      - { series: 'up{job="parley",deployment="green",instance="r2"}', values: 0x20 }
+      - { series: 'up{job="parley",deployment="gone",instance="r2"}', values: 1 stale }
+      - { series: 'parley_peer_reachable{job="parley",deployment="blue",instance="r1",peer="r2"}', values: 0x20 }
+      - { series: 'parley_peer_reachable{job="parley",deployment="green",instance="r1",peer="r2"}', values: 0x20 }
+      - { series: 'parley_apply_revision{job="parley",deployment="blue"}', values: 1x20 }
+      - { series: 'parley_apply_revision{job="parley",deployment="green"}', values: 1x20 }
+      - { series: 'parley_apply_steps_remaining{job="parley",deployment="blue"}', values: 2x20 }
+      - { series: 'parley_apply_steps_remaining{job="parley",deployment="green"}', values: 3x7 2x7 1x7 }
+      - { series: 'parley_apply_refused{job="parley",deployment="blue"}', values: 1x20 }
+      - { series: 'parley_apply_refused{job="parley",deployment="green"}', values: 0x20 }
+      - { series: 'parley_resp_certificate_expiry_timestamp_seconds{job="parley",deployment="blue"}', values: 86400x20 }
+      - { series: 'parley_resp_certificate_expiry_timestamp_seconds{job="parley",deployment="green"}', values: 8640000x20 }
+    promql_expr_test:
+      - expr: count by (alertname, deployment) (ALERTS{alertstate="firing"})
+        eval_time: 20m
+        exp_samples:
+          - { labels: '{alertname="ParleyLinkCut",deployment="blue"}', value: 1 }
+          - { labels: '{alertname="ParleyApplyStuck",deployment="blue"}', value: 1 }
+          - { labels: '{alertname="ParleyRevisionRefused",deployment="blue"}', value: 1 }
+          - { labels: '{alertname="ParleyRedisCertificateExpiring",deployment="blue"}', value: 1 }
+          - { labels: '{alertname="ParleyNodeDown",deployment="green"}', value: 1 }
+          - { labels: '{alertname="ParleyMetricsAbsent",deployment="gone"}', value: 1 }

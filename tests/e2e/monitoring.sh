@@ -95,6 +95,11 @@ cp -r "$source_dir/configs" "$source_dir/apps" "$scratch"
 printf '[[link]]\nbetween = "* <-> *"\nkind = "tls"\n' >>"$scratch/configs/kv.toml"
 printf '[backup]\ndirectory = "backups"\n' >>"$scratch/configs/kv.toml"
 gather kv 127.0.0.1:9411 gather_leader
+# The Redis port borrows a certificate that the first run has generated.
+tls=$scratch/var/kv/keys/r1/tls
+sed -i -e "/^\[resp\]/a tls_certificate_file = \"$tls/certificate.pem\"" \
+  -e "/^\[resp\]/a tls_key_file = \"$tls/key.pem\"" "$scratch/configs/kv.toml"
+gather kv 127.0.0.1:9411 true
 gather reliable_broadcast 127.0.0.1:9471 true
 gather coordinated_phases 127.0.0.1:9491 true
 check_names

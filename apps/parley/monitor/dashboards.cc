@@ -19,6 +19,7 @@ using Json = nlohmann::ordered_json;
 
 constexpr std::size_t grid_width = 24;
 constexpr std::size_t panel_height = 8;
+constexpr std::size_t panels_per_line_max = 4;
 
 /// A plugin's texts may be any bytes.
 std::string grafana_text(const Json& dashboard) {
@@ -37,7 +38,8 @@ std::vector<std::string> absent_metrics(const Deployment& deployment) {
   if (!deployment.objects.empty()) return absent;
   absent.insert(absent.end(),
                 {"parley_is_leader", "parley_has_leader", "parley_replication_lag",
-                 "parley_follower_lag", "parley_leader_changes", "parley_decided_", "parley_kv_"});
+                 "parley_follower_lag", "parley_leader_changes", "parley_decided_", "parley_kv_",
+                 "parley_failures_", "parley_state_", "parley_backup_"});
   if (hierarchies == deployment.programs.size()) absent.emplace_back("parley_members_");
   return absent;
 }
@@ -115,9 +117,12 @@ Dashboard instance_dashboard(Json grafana, const std::string& kind, const std::s
   for (const PanelRow& row : rows) {
     place({{"type", "row"}, {"title", row.title}, {"collapsed", false}},
           grid_position(0, y, grid_width, 1));
-    const std::size_t width = grid_width / row.panels.size();
+    const std::size_t columns = std::min(row.panels.size(), panels_per_line_max);
+    const std::size_t width = grid_width / columns;
     for (std::size_t i = 0; i < row.panels.size(); ++i) {
-      place(time_series(row.panels[i]), grid_position(i * width, y + 1, width, panel_height));
+      if (i > 0 && i % columns == 0) y += panel_height;
+      place(time_series(row.panels[i]),
+            grid_position(i % columns * width, y + 1, width, panel_height));
     }
     y += 1 + panel_height;
   }

@@ -3,13 +3,20 @@
 // The parts of Grafana's dashboards and of Prometheus's answers that the page reads.
 
 export interface PanelDefinition {
-  type: 'row' | 'stat' | 'timeseries';
+  type: 'row' | 'stat' | 'table' | 'timeseries';
   title: string;
   description?: string;
   gridPos: { w: number };
   fieldConfig?: {
-    defaults: { unit: string; thresholds?: { steps: { color: string; value: number | null }[] } };
+    defaults: {
+      unit: string;
+      noValue?: string;
+      thresholds?: { steps: { color: string; value: number | null }[] };
+    };
   };
+  options?: { textMode?: string };
+  /** Of a table: its columns, by the labels that they show. */
+  transformations?: { options: { renameByName: Record<string, string> } }[];
   targets?: { expr: string; legendFormat: string }[];
 }
 

@@ -14,6 +14,7 @@
 #include "apps/host/admin/admin_socket.h"
 #include "apps/host/http/http_client.h"
 #include "apps/parley/monitor/monitoring_files.h"
+#include "apps/parley/monitor/page_server.h"
 #include "apps/parley/monitor/prometheus_server.h"
 #include "apps/parley/server/status_query.h"
 #include "apps/startup/failure.h"
@@ -23,6 +24,8 @@ namespace parley {
 namespace {
 
 namespace fs = std::filesystem;
+
+constexpr std::uint16_t prometheus_port = 9090;
 
 /// A directory that is removed with this object.
 struct TemporaryDirectory {
@@ -113,6 +116,21 @@ void print_addresses(const std::string& address, const fs::path& directory) {
   static_cast<void>(std::fflush(stdout));
 }
 
+int show_existing_prometheus(const OpenedDeployment& opened, const MonitorRequest& request) {
+  const auto pages = monitoring_pages(opened, request.prometheus_url);
+  if (!pages) return fail(pages.error());
+  const Result<std::string> address = free_loopback_address(request.port.value_or(0));
+  if (!address) return fail(address.error());
+  const Status served = serve_pages(*address, *pages, [&] {
+    fmt::print("Your browser will query the Prometheus at {}. Press Ctrl-C to stop.\n",
+               request.prometheus_url);
+    fmt::print("  Dashboards  http://{}/\n", *address);
+    fmt::print("  Runbook     http://{}/runbooks/alerts.html\n", *address);
+    static_cast<void>(std::fflush(stdout));
+  });
+  return served ? exit_code::ok : fail(served.error());
+}
+
 }  // namespace
 
 int monitor_config(const MonitorRequest& request) {
@@ -141,7 +159,9 @@ int monitor_config(const MonitorRequest& request) {
 int monitor_up(const MonitorRequest& request) {
   const auto opened = open_deployment(request.deployment, {.directories = request.directories});
   if (const int* code = std::get_if<int>(&opened)) return *code;
-  const Result<std::string> address = free_loopback_address(request.port);
+  if (!request.prometheus_url.empty())
+    return show_existing_prometheus(std::get<OpenedDeployment>(opened), request);
+  const Result<std::string> address = free_loopback_address(request.port.value_or(prometheus_port));
   if (!address) return fail(address.error());
 
   TemporaryDirectory temporary;

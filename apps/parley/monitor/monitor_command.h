@@ -5,6 +5,7 @@
 
 #include <cstdint>
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -13,10 +14,10 @@ namespace parley {
 struct MonitorRequest {
   std::string deployment;
   std::vector<std::filesystem::path> directories{};
-  std::string out{};                                     ///< Empty for `up`: a temporary directory.
-  std::string runbook_url{};                             ///< Empty: Prometheus serves the runbook.
-  std::string prometheus_url = "http://127.0.0.1:9090";  ///< For Grafana's data source.
-  std::uint16_t port = 9090;                             ///< Of `up`; 0: any free port.
+  std::string out{};                    ///< Empty for `up`: a temporary directory.
+  std::string runbook_url{};            ///< Empty: Prometheus serves the runbook.
+  std::string prometheus_url{};         ///< Empty for `up`: it starts its own Prometheus.
+  std::optional<std::uint16_t> port{};  ///< Of `up`; 0: any free port.
 };
 
 int monitor_config(const MonitorRequest& request);

@@ -165,6 +165,18 @@ Result<MonitoringFiles> monitoring_files(const OpenedDeployment& opened,
   return files;
 }
 
+Result<std::map<std::string, std::string>> monitoring_pages(const OpenedDeployment& opened,
+                                                            const std::string& prometheus_url) {
+  if (prometheus_url.find('@') != std::string::npos) {
+    return Error{ErrorCode::Configuration,
+                 "--prometheus-url: expected a URL without a user name or password, which a "
+                 "browser would refuse"};
+  }
+  if (const Status valid = check_url("--prometheus-url", prometheus_url); !valid)
+    return valid.error();
+  return web_pages(opened.deployment.name, prometheus_url, dashboards_of(opened));
+}
+
 Status write_monitoring_files(const MonitoringFiles& files, const fs::path& directory) {
   const std::set<std::string> before = files_written_before(directory);
   std::error_code ignored;

@@ -28,6 +28,10 @@ struct MonitoringFiles {
 Result<MonitoringFiles> monitoring_files(const OpenedDeployment& opened,
                                          const MonitoringOptions& options);
 
+/// Only the directory www, by relative path. It needs no scrape targets.
+Result<std::map<std::string, std::string>> monitoring_pages(const OpenedDeployment& opened,
+                                                            const std::string& prometheus_url);
+
 /// Replaces the files of an earlier run, and removes those that are no longer generated. It writes
 /// nothing if it would have to replace a file that it did not write.
 Status write_monitoring_files(const MonitoringFiles& files, const std::filesystem::path& directory);

@@ -75,6 +75,11 @@ class InstancePanels {
     return panel;
   }
 
+  Panel note_by_node(const NoteDeclaration& note) const {
+    const std::string metric = fmt::format("parley_{}_total", note.name);
+    return {note.name, note.help, "ops", {{rate_by("instance", metric.c_str()), "{{instance}}"}}};
+  }
+
   /// Without names, the row shows whichever transitions the nodes report.
   PanelRow transitions(std::string title, const std::vector<std::string>& names) const {
     std::string pattern;
@@ -144,6 +149,18 @@ std::vector<PanelRow> hierarchy_rows(const InstancePanels& panels, const Protoco
             panels.events("Stalls", {&notes::stuck, &notes::silent, &notes::detour})}}};
 }
 
+std::vector<PanelRow> native_backend_rows(const Catalogue& catalogue, const ObjectEntry& object) {
+  const Plugin* const plugin = catalogue.find(PARLEY_KIND_BACKEND, object.backend.name);
+  if (plugin == nullptr || plugin->descriptor->notes_count == 0) return {};
+  const InstancePanels panels{object.name};
+  PanelRow row{"Events of the plugin " + object.backend.name, {}};
+  for (const NoteDeclaration* note :
+       std::span{plugin->descriptor->notes, plugin->descriptor->notes_count}) {
+    row.panels.push_back(panels.note_by_node(*note));
+  }
+  return {row};
+}
+
 }  // namespace
 
 std::vector<PanelRow> program_panels(const OpenedDeployment& opened, const ProgramEntry& program) {
@@ -182,7 +199,7 @@ std::vector<PanelRow> program_panels(const OpenedDeployment& opened, const Progr
 
 std::vector<PanelRow> backend_panels(const OpenedDeployment& opened, const ObjectEntry& object) {
   const auto text = opened.backend_sources.find(object.backend.name);
-  if (text == opened.backend_sources.end()) return {};
+  if (text == opened.backend_sources.end()) return native_backend_rows(*opened.catalogue, object);
   const std::optional<mommie::Program> source = compiled_program(text->second);
   if (!source) return {};
   const InstancePanels panels{object.name};

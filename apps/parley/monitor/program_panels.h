@@ -10,7 +10,7 @@
 namespace parley {
 
 std::vector<PanelRow> program_panels(const OpenedDeployment& opened, const ProgramEntry& program);
-/// Empty unless the object's backend is written in MOMMIE.
+/// Empty if the backend is not written in MOMMIE and declares no notes.
 std::vector<PanelRow> backend_panels(const OpenedDeployment& opened, const ObjectEntry& object);
 
 }  // namespace parley

@@ -45,19 +45,28 @@ void add_monitor(CLI::App& app, Action& action) {
   config->footer("Example:\n  parley monitor config configs/kv.toml --out parley-monitoring");
   const auto written = add_monitor_command(*config, action, &monitor_config);
   written->request.out = "parley-monitoring";
+  written->request.prometheus_url = "http://127.0.0.1:9090";
   config->add_option("-o,--out", written->request.out,
                      "Directory to write (default: parley-monitoring)");
   config->add_option("--prometheus-url", written->request.prometheus_url,
                      "URL of Prometheus, for Grafana and for www on another server "
                      "(default: http://127.0.0.1:9090)");
 
-  CLI::App* up = verb->add_subcommand("up", "Run Prometheus on loopback until Ctrl-C");
-  up->footer("Example:\n  parley monitor up configs/kv.toml --port 9091");
+  CLI::App* up = verb->add_subcommand(
+      "up", "Serve the dashboards and run Prometheus on loopback until Ctrl-C");
+  up->footer(
+      "Examples:\n  parley monitor up configs/kv.toml --port 9091\n"
+      "  parley monitor up configs/kv.toml --prometheus-url http://127.0.0.1:9090");
   const auto started = add_monitor_command(*up, action, &monitor_up);
   up->add_option("-o,--out", started->request.out,
                  "Directory in which to keep the files and the samples (default: a temporary one)");
-  up->add_option("--port", started->request.port,
-                 "Port of Prometheus; 0 selects a free one (default: 9090)");
+  up->add_option(
+      "--port", started->request.port,
+      "Port to listen on; 0 selects a free one (default: 9090, or 0 with --prometheus-url)");
+  up->add_option("--prometheus-url", started->request.prometheus_url,
+                 "Draw the dashboards from this Prometheus instead of starting one")
+      ->excludes("--out")
+      ->excludes("--runbook-url");
 }
 
 }  // namespace parley::verbs

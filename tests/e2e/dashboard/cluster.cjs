@@ -74,12 +74,38 @@ class Cluster {
     for (const node of nodes) this.processes.set(node, child);
   }
 
+  /**
+   * Starts a node with its own file, in which the peer's address leads to a server that is silent.
+   * @param {import('node:test').TestContext} test @param {string} node @param {string} peer
+   */
+  async startWithoutLink(test, node, peer) {
+    const sink = net.createServer((socket) => socket.on('error', () => socket.destroy()).resume());
+    await once(sink.listen(0, '127.0.0.1'), 'listening');
+    test.after(() => sink.close());
+    const { port } = /** @type {net.AddressInfo} */ (sink.address());
+    const file = path.join(this.folder, `${node}.toml`);
+    fs.writeFileSync(file, fs.readFileSync(this.file, 'utf8')
+      .replace(new RegExp(`(?<=^${peer} = { address = "127.0.0.1:)\\d+`, 'm'), String(port)));
+    this.processes.set(node, this.spawn(parley, ['run', file, '--node', node]));
+  }
+
   /** Starts `parley monitor up`. Prometheus ends with it. */
-  async monitor() {
+  async monitor(options = ['--out', path.join(this.folder, 'monitor')]) {
     const port = String((await freePorts(1))[0]);
     this.processes.set('monitor', this.spawn(path.join(parley, '../parley'),
-      ['monitor', 'up', this.file, '--port', port, '--out', path.join(this.folder, 'monitor')]));
+      ['monitor', 'up', this.file, '--port', port, ...options]));
     return `http://127.0.0.1:${port}`;
+  }
+
+  /** Starts Prometheus as its administrator would, from the files of `parley monitor config`. */
+  async ownPrometheus() {
+    const address = `127.0.0.1:${(await freePorts(1))[0]}`;
+    const out = path.join(this.folder, 'monitor');
+    await once(this.spawn(path.join(parley, '../parley'),
+      ['monitor', 'config', this.file, '--out', out]), 'exit');
+    this.spawn('prometheus', [`--config.file=${out}/prometheus.yml`,
+      `--storage.tsdb.path=${out}/data`, `--web.listen-address=${address}`]);
+    return `http://${address}`;
   }
 
   /** @param {string} node @param {NodeJS.Signals} signal */

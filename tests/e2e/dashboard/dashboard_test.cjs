@@ -101,6 +101,9 @@ test('a store is shown with its load, and a killed leader looks stale', async (c
   await shows(page, '#instances', /Memory quota: \d+ B of \d/);
   await shows(page, '#routes', /kv\s*r1, r2, r3\s*r1, r2, r3\s*tcp\s*hmac_sha256/);
   await shows(page, '#plugins', 'multi_paxos');
+  await shows(page, '#instances', /tolerates 1 failure.*Keys: 1/);
+  await shows(page, '#commands', /set\d/);
+  await shows(page, '#links tr', new RegExp(`:${cluster.port('r1', 'resp')}.*r2: [\\d.]+ .?s`));
   await shows(page, '#events', 'is the leader');
   await shows(page, '#nodes td[data-label="Lag (entries)"]', /^\d+$/);
   await shows(page, '#nodes td[data-label="Disk"]', /iB data, .* free/);
@@ -119,6 +122,7 @@ test('a store is shown with its load, and a killed leader looks stale', async (c
   assert.notEqual(await leaderOn(page), leader);
   await shows(page, '#health', `Degraded 2 of 3 nodes are ready. No answer from ${leader}.`);
   await shows(page, '#events', `lost the link to ${leader}`);
+  await shows(page, '#instances', 'tolerates no failure');
   await checkLayouts(page, 'outage');
   cluster.start(leader);
   await shows(page, '#health', 'Healthy');
@@ -217,7 +221,9 @@ test('the Prometheus dashboards show an outage', async (context) => {
   cluster.spawn('redis-cli',
     ['-p', cluster.port('r1', 'resp'), '-r', '-1', '-i', '0.02', 'incr', 'n']);
   await shows(page, '.timeseries', /Commands by name.*incr [\d.]+\/s/i);
+  await shows(page, '.stat.good', /Failures tolerated1/);
   cluster.signal('r3', 'SIGKILL');
+  await shows(page, '.stat.warn', /Failures tolerated0/);
   await shows(page, '.stat.warn', /Nodes ready2/);
   await shows(page, '.timeseries', /Free disk.*r2 [\d.,]+ .iBr3 –$/);
   const link = page.locator('.banner').filter({ hasText: 'r3 is not responding' }).locator('a');
@@ -230,4 +236,38 @@ test('the Prometheus dashboards show an outage', async (context) => {
   await shows(page, '.legend', /^r2 \d+$/);
   await page.route('**/api/**', (route) => route.abort());
   await shows(page, 'body.stale .banner.bad', 'Prometheus does not answer');
+});
+
+test('an existing Prometheus shows a cut link, a slow disk and a full quota', async (context) => {
+  const cluster = await Cluster.create(context, 'kv.toml', (text) => text
+    .replace(/^store = .*/m, 'store = { use = "faulty" }')
+    .replace(/^\[resp\]/m, '[resp]\nmemory_quota = "1MiB"'));
+  cluster.start('r1');
+  await cluster.startWithoutLink(context, 'r2', 'r3');
+  await cluster.startWithoutLink(context, 'r3', 'r2');
+  const prometheus = await cluster.ownPrometheus();
+  const url = await cluster.monitor(['--prometheus-url', prometheus]);
+  const page = await open(context, url, async (blank) => {
+    while (!(await fetch(`${prometheus}/-/ready`).catch(() => null))?.ok) {
+      await blank.waitForTimeout(100);
+    }
+  });
+  await shows(page, '.banner', /ParleyLinkCut.*r2 cannot reach r3/);
+  fs.writeFileSync(path.join(cluster.folder, 'data/r1/faulty/faults'), 'sync_delay = 80\n');
+  const load = setInterval(() => cluster.spawn('redis-cli', ['-p', cluster.port('r1', 'resp'),
+    '-r', '3', 'append', 'log', 'x'.repeat(104_000)]), 1000);
+  try {
+    await shows(page, '.timeseries', /Errors by name.*OOM [\d.]+\/s/);
+    await shows(page, '.stat.bad', /Fullest quota99.*kv/);
+    await shows(page, '.stat.warn, .stat.bad', /Slowest disk sync.* r\d$/);
+    await shows(page, '.timeseries', /Sync latency.*r1 (\d{3} ms|[\d.]+ s)/);
+  } finally {
+    clearInterval(load);
+  }
+  await shows(page, '.timeseries', /Unanswered pings.*r2 to r1 0r2 to r3 1/);
+  await shows(page, '.stat.warn', /Failures tolerated0/);
+  await shows(page, '.table', `127.0.0.1:${cluster.port('r3', 'resp')}`);
+  await checkLayouts(page, 'faults');
+  await page.goto(cluster.url('r1'));
+  await shows(page, '#health', /Degraded.*No working link between r2 and r3/);
 });

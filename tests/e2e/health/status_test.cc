@@ -45,6 +45,7 @@ TEST(StatusTest, TheExitStatusFollowsTheHealthOfTheCluster) {
   const std::string text = run_parley("status " + cluster.file()).output;
   EXPECT_THAT(text, HasSubstr("No answer from r1"));
   EXPECT_THAT(text, HasSubstr("hmac_sha256"));
+  EXPECT_THAT(text, HasSubstr(cluster.resp("r1")));
 
   cluster.signal("r2", SIGSTOP);
   EXPECT_EQ(status_with(cluster.file(), 69)["instances"][0]["leader"], "");
@@ -125,6 +126,37 @@ TEST(StatusTest, ThePageHasAPolicyAndServesOnlyItsOwnFiles) {
   EXPECT_THAT(answer_to(address, "POST /status"), HasSubstr("405 Method Not Allowed"));
   for (const char* path : {"/dashboard/../deployment.toml", "/dashboard/none.js", "/dashboards"}) {
     EXPECT_EQ(cluster.get("r1", path).status, 404) << path;
+  }
+}
+
+TEST(StatusTest, TheFailuresToleratedFollowTheBackendAndItsMaster) {
+  struct Case {
+    const char* file;
+    const char* backend;
+    int failures;
+    const char* limited_by = "";
+  };
+  for (const Case& each :
+       {Case{"kv.toml", R"(use = "caspaxos")", 1},
+        Case{"kv_chain.toml", R"(use = "chain", members_min = 3)", 0},
+        Case{"kv_chain.toml", R"(use = "chain", members_min = 1)", 1, "object oracle"}}) {
+    SCOPED_TRACE(each.backend);
+    const char* const line =
+        std::string_view{each.file} == "kv.toml" ? "backend = .*" : "backend = .*chain.*";
+    WatchedCluster cluster{each.file, {{line, std::string{"backend = { "} + each.backend + " }"}}};
+    cluster.start_all();
+    const json expected{{"failures", each.failures},
+                        {"assumes_majorities", false},
+                        {"limited_by", each.limited_by}};
+    EXPECT_TRUE(eventually(
+        [&] { return status_with(cluster.file(), 0)["instances"][0]["tolerance"] == expected; }));
+    cluster.kill_hard("r1");
+    if (each.failures == 0) {
+      EXPECT_TRUE(cluster.is_unready("r2", "no quorum"));
+      continue;
+    }
+    EXPECT_TRUE(cluster.writes("r2"));
+    EXPECT_EQ(status_with(cluster.file(), 1)["instances"][0]["tolerance"]["failures"], 0);
   }
 }
 

@@ -41,6 +41,14 @@ type = "kv"
 members = ["n1", "n2", "n3"]
 backend = { use = "own_paxos" }
 store = { use = "journal" }
+[[link]]
+between = "* <-> *"
+kind = "tls"
+[backup]
+directory = "backup"
+interval = "1s"
+[check]
+compare_every = "2s"
 [resp]
 object = "kv"
 [[program]]
@@ -83,6 +91,7 @@ class PanelsTest : public MonitorTest {
   void send_load() const {
     const std::string& n1 = metrics_.at("n1");
     run_shell("redis-cli -p " + redis_.substr(redis_.find(':') + 1) + " -r 20 INCR counter");
+    throw_bytes(redis_, "LPOP counter\r\nQUIT\r\n");
     http(n1, "POST", "/programs/broadcast/input", "tell(\"x\")");
     const std::string branch = branch_of(http(n1, "POST", "/objects/orders/pull?state=0"));
     http(n1, "POST", "/objects/orders/invoke?branch=" + branch, "INCR orders");
@@ -194,8 +203,8 @@ TEST_F(PanelsTest, EveryPanelHasDataUnderLoad) {
     generated.insert(entry.path().stem().string());
     ASSERT_NO_FATAL_FAILURE(expect_data_in_every_panel(entry.path().string()));
   }
-  EXPECT_THAT(generated, testing::ElementsAre("backend-orders", "parley", "program-broadcast",
-                                              "program-cleanup"));
+  EXPECT_THAT(generated, testing::ElementsAre("backend-kv", "backend-oracle", "backend-orders",
+                                              "parley", "program-broadcast", "program-cleanup"));
   ASSERT_NO_FATAL_FAILURE(
       expect_data_in_every_panel(source_root() + "/monitoring/dashboards/parley.json"));
 

@@ -156,5 +156,49 @@ TEST(SummaryTest, OneByzantineReplicaMakesNoLeaderAndNoAvailability) {
   EXPECT_TRUE(with_client.available);
 }
 
+InstanceView tolerating(std::int64_t failures, bool available = true) {
+  return {.available = available, .tolerance = {failures}, .relies_on = {"r1", "r2"}};
+}
+
+TEST(SummaryTest, TheLeastToleranceOfTheServingNodesCounts) {
+  const auto with = [](NodeState state, const InstanceView& second) {
+    return summarized({node("r1", NodeState::Ready, tolerating(2)), node("r2", state, second)})
+        .instances[0]
+        .tolerance.failures;
+  };
+  EXPECT_EQ(with(NodeState::Ready, tolerating(1)), 1);
+  EXPECT_EQ(with(NodeState::Ready, tolerating(-1)), 2) << "an older release reports none";
+  EXPECT_EQ(with(NodeState::Unready, tolerating(0, false)), 2);
+  EXPECT_EQ(with(NodeState::Stale, tolerating(2)), 1) << "r1 has not noticed the failure yet";
+}
+
+TEST(SummaryTest, ReadyNodesAreNotHealthyWithAVacancyOrACutLink) {
+  const ClusterStatus vacant = summarized(
+      {node("r1", NodeState::Ready, {.available = true, .leads = true, .vacancies = 1})});
+  EXPECT_EQ(vacant.health, ClusterHealth::Degraded);
+  EXPECT_EQ(vacant.summary, "1 of 1 node is ready. Object kv lacks 1 member.");
+
+  NodeStatus first = answered_with({.uptime_seconds = 60,
+                                    .instances = {{.name = "kv", .available = true}},
+                                    .links = {{.peer = "r2", .answers = false}}});
+  first.name = "r1";
+  NodeStatus second = answered_with({.uptime_seconds = 60});
+  second.name = "r2";
+  EXPECT_EQ(summarized({first, second}).health, ClusterHealth::Degraded);
+  EXPECT_EQ(summarized({first, node("r2", NodeState::Ready)}).health, ClusterHealth::Healthy)
+      << "r2 has only just started";
+}
+
+TEST(SummaryTest, ExpiringCertificatesAndOverdueBackupsAreWarnings) {
+  NodeStatus only = answered_with(
+      {.backups = {{.object = "kv", .is_late = true}, {.object = "queue"}},
+       .certificate_seconds_left = {{"Redis", -1}, {"link", 90'000}, {"other", 9'000'000}}});
+  only.name = "r1";
+  const std::vector<std::string> expected{"The Redis certificate of r1 has expired.",
+                                          "The link certificate of r1 expires within 2 days.",
+                                          "The backup of kv on r1 is overdue."};
+  EXPECT_EQ(summarized({only}).warnings, expected);
+}
+
 }  // namespace
 }  // namespace parley::dashboard::summary_test

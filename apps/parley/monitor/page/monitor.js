@@ -59,13 +59,17 @@ function alertBanner(name, alerts) {
     ` ${nameList(summaries, 6)}`, link);
 }
 
-/** @param {string} deployment @param {boolean} isScraped */
-async function healthBanners(deployment, isScraped) {
-  if (!isScraped) return [banner('warn', 'No data', 'Prometheus has scraped no node yet.')];
+/** @param {string} deployment @param {Map<string, Labels>} scraped */
+async function healthBanners(deployment, scraped) {
+  if (scraped.size === 0) return [banner('warn', 'No data', 'The job "parley" has no samples.')];
   const rules = await prometheus.rules();
   if (rules.length === 0) return [banner('warn', 'No alert rules', 'Load rules/node.yml.')];
+  const fires = (/** @type {Alert[]} */ all) => Number(all.some(({ state }) => state === 'firing'));
+  rules.sort((a, b) => fires(b.alerts) - fires(a.alerts));
   const banners = rules.flatMap(({ name, alerts }) => {
-    const own = alerts.filter(({ labels }) => deploymentOf(labels) === deployment);
+    // A deployment without targets is not in the menu, so its alerts are always shown.
+    const own = alerts.filter(({ labels }) => deploymentOf(labels) === deployment ||
+      !scraped.has(deploymentOf(labels)));
     return own.length === 0 ? [] : [alertBanner(name, own)];
   });
   return banners.length > 0 ? banners : [banner('plain', 'No alerts', 'None is pending or fires.')];
@@ -99,7 +103,7 @@ async function refresh() {
   const end = Math.floor(await prometheus.now());
   const step = seconds / 150;
   const view = { cluster, filtered: filters.join(), start: end - seconds, end, step };
-  show('health', ...await healthBanners(deployment, targets.length > 0));
+  show('health', ...await healthBanners(deployment, deployments));
   await chooseDashboard();
   await Promise.all(panels.map(
     (panel) => panel.update(prometheus, view).catch((error) => panel.showFailure(error, view))));
@@ -118,7 +122,10 @@ for (;;) {
     document.body.classList.remove('stale');
   } catch (error) {
     document.body.classList.add('stale');
-    show('health', banner('bad', 'Prometheus does not answer', `The panels are stale. ${error}`));
+    const advice = isServedByPrometheus ? '' : ` This browser must reach ${prometheus.url}, ` +
+      `whose --web.cors.origin must admit ${location.origin}.`;
+    show('health',
+      banner('bad', 'Prometheus does not answer', `The panels are stale. ${error}.${advice}`));
   }
   if (shown !== String(choices)) continue;
   await new Promise((resolve) => {

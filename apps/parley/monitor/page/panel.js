@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Draws one panel of a Grafana dashboard. A series without a current sample shows no value.
-import { element, muted, seriesVariable, themeColor } from './elements.js';
+import { element, muted, seriesVariable, table, tableRow, themeColor } from './elements.js';
 import { absent, bytes, clockTime, count, duration, latency } from './format.js';
 
 /** @import { Chart, ChartOptions } from 'chart.js' */
@@ -69,6 +69,7 @@ export class Panel {
   notice = element('p', '');
   legend = element('div', 'legend row scroll');
   figure = element('div', 'figure', absent);
+  rows = element('div', 'scroll');
 
   /** @param {PanelDefinition} definition */
   constructor(definition) {
@@ -84,6 +85,8 @@ export class Panel {
     } else if (type === 'timeseries') {
       this.node.append(element('p', 'caption', description),
         element('div', 'plot', this.canvas, this.notice), this.legend);
+    } else if (type === 'table') {
+      this.node.append(element('p', 'caption', description), this.rows, this.notice);
     }
   }
 
@@ -99,8 +102,13 @@ export class Panel {
     const { type, targets = [] } = this.definition;
     // The thresholds of a single figure are meant for the whole cluster.
     const selector = type === 'stat' ? view.cluster : view.filtered;
+    const scoped = (expr = '') => expr.replaceAll('job="$job"', () => selector);
+    if (type === 'table') {
+      this.showTable(await prometheus.current(scoped(targets[0]?.expr)));
+      return;
+    }
     const series = await Promise.all(targets.map(async ({ expr, legendFormat }) => {
-      const query = expr.replaceAll('job="$job"', () => selector);
+      const query = scoped(expr);
       const found = type === 'stat' ? prometheus.current(query) : prometheus.history(query, view);
       return (await found).map(({ metric, value, values }) => ({
         label: seriesName(legendFormat, metric),
@@ -109,23 +117,37 @@ export class Panel {
       }));
     }));
     const lines = series.flat().filter(({ data }) => data.length > 0);
-    if (type === 'stat') this.showFigure(lines[0]?.data[0]?.y ?? NaN);
+    if (type === 'stat') this.showFigure(lines[0]?.data[0]?.y, lines[0]?.label);
     if (type === 'timeseries') this.showLines(lines, view);
   }
 
   /** @param {unknown} error @param {View} view */
   showFailure(error, view) {
     if (this.definition.type === 'stat') this.showFigure(NaN);
+    else if (this.definition.type === 'table') this.rows.replaceChildren();
     else this.showLines([], view);
     this.notice.textContent = `The query failed. ${error}`;
   }
 
-  /** @param {number} value */
-  showFigure(value) {
-    const steps = this.definition.fieldConfig?.defaults.thresholds?.steps ?? [];
-    const reached = steps.filter((step) => value >= (step.value ?? -Infinity)).at(-1);
+  /** @param {{ metric: Labels }[]} series */
+  showTable(series) {
+    const titles = this.definition.transformations?.[0]?.options.renameByName ?? {};
+    const columns = Object.values(titles).map((title) => ({ title }));
+    const rows = series.map(({ metric }) => Object.keys(titles).map((id) => metric[id] ?? absent));
+    this.rows.replaceChildren(table(columns, rows.sort().map((cells) => tableRow(columns, cells))));
+    this.notice.textContent = '';
+  }
+
+  /** @param {number | undefined} value Undefined if the query found nothing. */
+  showFigure(value, label = '') {
+    const { thresholds, noValue = absent } = this.definition.fieldConfig?.defaults ?? {};
+    const steps = thresholds?.steps ?? [];
+    const reached = steps.filter((step) => (value ?? NaN) >= (step.value ?? -Infinity)).at(-1);
     this.node.className = `card panel stat ${tones[reached?.color ?? ''] ?? ''}`;
-    this.figure.textContent = this.format(value);
+    this.figure.replaceChildren(value === undefined ? muted(noValue) : this.format(value));
+    if (this.definition.options?.textMode === 'value_and_name') {
+      this.figure.append(muted(` ${label}`));
+    }
   }
 
   /** @param {{ label: string, data: { x: number, y: number }[] }[]} lines @param {View} view */
@@ -136,15 +158,17 @@ export class Panel {
       const latest = data.find(({ x }) => x === view.end)?.y ?? NaN;
       return element('span', '', swatch, muted(`${label} `), this.format(latest));
     }));
-    this.notice.textContent = window.Chart ? 'No data in this period' : 'Built without Chart.js';
+    const empty = this.definition.fieldConfig?.defaults.noValue ?? 'No data in this period';
+    this.notice.textContent = window.Chart ? empty : 'Built without Chart.js';
     this.notice.hidden = lines.length > 0 && window.Chart !== undefined;
     this.canvas.style.visibility = this.notice.hidden ? '' : 'hidden';
     if (window.Chart === undefined) return;
     this.chart ??= new window.Chart(this.canvas, { type: 'line', data: { datasets: [] } });
-    this.chart.options = chartOptions((value) => this.format(value), view);
+    const options = chartOptions((value) => this.format(value), view);
     if (this.definition.fieldConfig?.defaults.unit === 'percentunit') {
-      Object.assign(this.chart.options.scales?.['y'] ?? {}, { suggestedMax: 1, grace: 0 });
+      Object.assign(options.scales?.['y'] ?? {}, { suggestedMax: 1, grace: 0 });
     }
+    this.chart.options = options;
     this.chart.data.datasets = lines.map((line, i) => {
       const color = () => themeColor(seriesVariable(i));
       return {
