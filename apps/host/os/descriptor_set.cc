@@ -2,6 +2,7 @@
 #include "apps/host/os/descriptor_set.h"
 
 #include <sys/epoll.h>
+#include <sys/eventfd.h>
 #include <unistd.h>
 
 #include <array>
@@ -10,12 +11,22 @@
 
 namespace parley {
 
-DescriptorSet::DescriptorSet() : epoll_(::epoll_create1(EPOLL_CLOEXEC)) {
-  PARLEY_ASSERT(epoll_ >= 0);
+DescriptorSet::DescriptorSet()
+    : epoll_(::epoll_create1(EPOLL_CLOEXEC)),
+      wake_event_(::eventfd(0, EFD_CLOEXEC | EFD_NONBLOCK)) {
+  // Each write is an edge, so the counter is never read.
+  epoll_event event{.events = EPOLLIN | EPOLLET, .data = {.ptr = nullptr}};
+  const int added = ::epoll_ctl(epoll_, EPOLL_CTL_ADD, wake_event_, &event);
+  PARLEY_ASSERT(added == 0);
 }
 
 DescriptorSet::~DescriptorSet() {
+  ::close(wake_event_);
   ::close(epoll_);
+}
+
+void DescriptorSet::wake() const {
+  ::eventfd_write(wake_event_, 1);
 }
 
 bool DescriptorSet::set_interest(Member& member, std::uint32_t events) const {
@@ -46,12 +57,14 @@ void DescriptorSet::close(Member& member) const {
   ::close(std::exchange(member.fd, -1));
 }
 
-void DescriptorSet::run_ready(const std::function<bool()>& is_stopped) {
+bool DescriptorSet::poll(std::chrono::milliseconds timeout) {
   constexpr int events_max = 512;
   std::array<epoll_event, events_max> events;
-  const int count = ::epoll_wait(epoll_, events.data(), events_max, 0);
+  const int count =
+      ::epoll_wait(epoll_, events.data(), events_max, static_cast<int>(timeout.count()));
   for (int i = 0; i < count; ++i) {
     const epoll_event event = events[static_cast<std::size_t>(i)];
+    if (event.data.ptr == nullptr) continue;
     Member& member = *static_cast<Member*>(event.data.ptr);
     const bool has_ended = (event.events & (EPOLLERR | EPOLLHUP)) != 0;
     const std::uint32_t ready = has_ended ? member.registered : event.events;
@@ -59,10 +72,14 @@ void DescriptorSet::run_ready(const std::function<bool()>& is_stopped) {
     // A task may destroy the owner of any member.
     ready_.emplace_back(member.shared_from_this(), ready & member.awaited);
   }
+  return count > 0;
+}
+
+void DescriptorSet::run_ready(const std::atomic<bool>& is_stopped) {
   // The next poll reports again what a stop leaves out.
   for (const auto& [member, ready] : ready_) {
     for (const std::uint32_t event : {EPOLLIN, EPOLLOUT}) {
-      if ((ready & event) != 0 && !is_stopped()) notify(*member, event);
+      if ((ready & event) != 0 && !is_stopped) notify(*member, event);
     }
   }
   ready_.clear();

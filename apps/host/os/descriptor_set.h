@@ -5,6 +5,8 @@
 // descriptor stays registered for reading until it is found readable while no task waits for it.
 #pragma once
 
+#include <atomic>
+#include <chrono>
 #include <cstdint>
 #include <functional>
 #include <memory>
@@ -37,13 +39,18 @@ class DescriptorSet {
   /// Runs the member's task if it still waits for the event.
   static void notify(Member& member, std::uint32_t event);
   void close(Member& member) const;
-  /// Runs the tasks of the members that are ready, until `is_stopped` returns true.
-  void run_ready(const std::function<bool()>& is_stopped);
+  /// Waits until a member is ready, `wake` is called or the time is over. False in the last case.
+  bool poll(std::chrono::milliseconds timeout);
+  /// Runs the tasks of the members that `poll` has found ready, until `is_stopped` is set.
+  void run_ready(const std::atomic<bool>& is_stopped);
+  /// Ends the current or the next poll. Any thread may call it.
+  void wake() const;
 
  private:
   bool set_interest(Member& member, std::uint32_t events) const;
 
   int epoll_;
+  int wake_event_;
   std::vector<std::pair<std::shared_ptr<Member>, std::uint32_t>> ready_;
 };
 

@@ -5,52 +5,117 @@
 #include <sys/epoll.h>
 
 #include <algorithm>
-#include <boost/asio/io_context.hpp>
-#include <boost/asio/posix/stream_descriptor.hpp>
-#include <boost/asio/post.hpp>
-#include <boost/asio/signal_set.hpp>
-#include <boost/asio/steady_timer.hpp>
+#include <atomic>
 #include <deque>
+#include <map>
 #include <mutex>
 #include <optional>
 #include <utility>
 
 #include "apps/host/os/descriptor_set.h"
+#include "apps/host/os/sleeper.h"
 #include "apps/host/os/standby.h"
 #include "core/base/assert.h"
 
 namespace parley {
 
-namespace asio = boost::asio;
-using Executor = asio::io_context::executor_type;
-using boost::system::error_code;
-
-/// Asio polls between every two generations of handlers, and one request causes several
-/// generations of tasks. One handler therefore runs all posted tasks, and ends a turn.
+/// A turn serves the ready descriptors, then the due timers and signals, and then the posted tasks.
 struct EventLoop::State {
   /// These limit a turn, so that tasks which post tasks do not starve sockets and timers.
   static constexpr int generations_max = 6;
   static constexpr std::chrono::microseconds generations_time_max{200};
+  /// Sleeping on Asio takes three system calls, so a busy loop waits for its descriptors directly.
+  /// It returns to Asio after this much silence, and looks for signals at this interval.
+  static constexpr std::chrono::milliseconds busy_period{10};
+
+  /// Timers with equal deadlines fire in the order in which they were started.
+  using Deadline = std::pair<SteadyClock::time_point, std::uint64_t>;
 
   std::mutex mutex;  ///< Guards the next two.
   std::deque<Task> posted;
-  bool is_scheduled = false;  ///< run_tasks is queued or running.
+  bool is_waiting = false;  ///< A new task must wake the loop.
+  std::atomic<bool> is_stopped = false;
   std::deque<Task> running;
   std::deque<Task> after_turn;
   Task prepare_standby;
-  bool turn_has_ended = false;
   bool is_between_turns = false;
 
+  std::map<Deadline, std::shared_ptr<const Task>> timers;
+  std::vector<Deadline> due;
+  std::uint64_t timer_starts = 0;
+
   DescriptorSet descriptors;
-  asio::io_context context{1};
-  asio::posix::basic_stream_descriptor<Executor> any_descriptor{context.get_executor(),
-                                                                descriptors.fd()};
-  asio::basic_signal_set<Executor> signals{context.get_executor()};
+  Sleeper sleeper{descriptors.fd()};
+  SteadyClock::time_point signals_polled_at{};
+  /// The latest polls in a row that found work without a long sleep.
+  std::uint64_t busy_polls = 0;
   std::function<void(int)> on_signal;
   std::optional<Standby> standby;
 
-  void schedule() {
-    asio::post(context.get_executor(), [this] { run_tasks(); });
+  void post(Task task) {
+    const std::lock_guard lock{mutex};
+    posted.push_back(std::move(task));
+    if (std::exchange(is_waiting, false)) descriptors.wake();
+  }
+
+  bool set_waiting(bool wanted) {
+    const std::lock_guard lock{mutex};
+    is_waiting = wanted && posted.empty() && !is_stopped;
+    return is_waiting;
+  }
+
+  /// Returns a moment before which everything that arrived has been found.
+  SteadyClock::time_point poll(bool may_wait) {
+    constexpr std::uint64_t busy_polls_min = 8;
+    const SteadyClock::time_point began = SteadyClock::now();
+    const SteadyClock::time_point deadline =
+        timers.empty() ? SteadyClock::time_point::max() : timers.begin()->first.first;
+    if (!may_wait || deadline <= began || !set_waiting(true)) {
+      descriptors.poll({});
+      return began;
+    }
+    SteadyClock::time_point polled = began;
+    const auto timeout = std::chrono::floor<std::chrono::milliseconds>(deadline - began);
+    if (busy_polls >= busy_polls_min && timeout.count() > 0) {
+      if (!descriptors.poll(std::min(timeout, busy_period))) busy_polls = 0;
+    } else {
+      sleeper.wake_by(deadline);
+      sleeper.sleep();
+      polled = SteadyClock::now();
+      if (polled - began > busy_period) busy_polls = 0;
+      if (descriptors.poll({})) ++busy_polls;
+    }
+    set_waiting(false);
+    return polled;
+  }
+
+  /// A timer that is started meanwhile waits for the next turn, even if it is overdue.
+  void fire_timers(SteadyClock::time_point polled) {
+    due.clear();
+    for (auto at = timers.begin(); at != timers.end() && at->first.first <= polled; ++at) {
+      due.push_back(at->first);
+    }
+    for (const Deadline& deadline : due) {
+      if (is_stopped) return;
+      if (const auto timer = timers.extract(deadline)) (*timer.mapped())();
+    }
+  }
+
+  void deliver_signal(SteadyClock::time_point now) {
+    if (!on_signal || is_stopped) return;
+    if (now - signals_polled_at >= busy_period) {
+      signals_polled_at = now;
+      sleeper.poll();
+    }
+    if (const std::optional<int> number = sleeper.take_signal()) on_signal(*number);
+  }
+
+  void turn(bool may_wait) {
+    const SteadyClock::time_point polled = poll(may_wait && running.empty());
+    descriptors.run_ready(is_stopped);
+    fire_timers(polled);
+    deliver_signal(polled);
+    run_tasks();
   }
 
   bool take_posted() {
@@ -69,23 +134,17 @@ struct EventLoop::State {
   void run_tasks() {
     const SteadyClock::time_point end = SteadyClock::now() + generations_time_max;
     for (int left = generations_max; left > 0 && (!running.empty() || take_posted()); --left) {
-      while (!running.empty() && !context.stopped()) run_first(running);
+      while (!running.empty() && !is_stopped) run_first(running);
       if (SteadyClock::now() > end) break;
     }
-    turn_has_ended = true;
-    const std::lock_guard lock{mutex};
-    is_scheduled = !running.empty() || !posted.empty();
-    if (is_scheduled) schedule();
   }
 
-  /// Runs outside any handler, so that the standby can run the context meanwhile.
   void run_after_turn() {
-    turn_has_ended = false;
     is_between_turns = true;
-    std::size_t left = after_turn.size();
-    for (; left > 0 && !context.stopped(); --left) run_first(after_turn);
+    for (std::size_t left = after_turn.size(); left > 0 && !is_stopped; --left) {
+      run_first(after_turn);
+    }
     is_between_turns = false;
-    if (left > 0) turn_has_ended = true;
   }
 
   /// Tasks may own descriptors and timers, and may post more while they are destroyed.
@@ -93,57 +152,35 @@ struct EventLoop::State {
     std::exchange(after_turn, {}).clear();
     while (!running.empty() || take_posted()) std::exchange(running, {}).clear();
   }
-
-  void await_descriptors() {
-    any_descriptor.async_wait(asio::posix::descriptor_base::wait_read, [this](const error_code&) {
-      descriptors.run_ready([this] { return context.stopped(); });
-      await_descriptors();
-    });
-  }
-
-  void await_signal() {
-    signals.async_wait([this](const error_code& error, int signal) {
-      if (error) return;
-      await_signal();
-      on_signal(signal);
-    });
-  }
 };
 
-EventLoop::EventLoop() : state_(std::make_unique<State>()) {
-  state_->await_descriptors();
-}
+EventLoop::EventLoop() : state_(std::make_unique<State>()) {}
 
 EventLoop::~EventLoop() {
   state_->drop_tasks();
-  state_->any_descriptor.release();
 }
 
 void EventLoop::run() {
-  state_->context.restart();  // It may have been stopped before.
-  while (!state_->context.stopped()) {
-    if (state_->turn_has_ended) {
-      state_->run_after_turn();
-    } else {
-      state_->context.run_one();
-    }
+  state_->is_stopped = false;
+  while (!state_->is_stopped) {
+    state_->turn(state_->after_turn.empty());
+    state_->run_after_turn();
   }
 }
 
 void EventLoop::stop() {
-  state_->context.stop();
+  // The destructor may run as soon as the flag is set. It waits for this lock in drop_tasks.
+  const std::lock_guard lock{state_->mutex};
+  state_->is_stopped = true;
+  if (std::exchange(state_->is_waiting, false)) state_->descriptors.wake();
 }
 
 void EventLoop::post(Task task) {
-  const std::lock_guard lock{state_->mutex};
-  state_->posted.push_back(std::move(task));
-  if (!std::exchange(state_->is_scheduled, true)) state_->schedule();
+  state_->post(std::move(task));
 }
 
 void EventLoop::after_turn(Task task) {
   state_->after_turn.push_back(std::move(task));
-  const std::lock_guard lock{state_->mutex};
-  if (!std::exchange(state_->is_scheduled, true)) state_->schedule();
 }
 
 bool EventLoop::is_between_turns() const {
@@ -157,7 +194,8 @@ void EventLoop::run_blocking(const Task& work) {
     state.standby.emplace(
         [&state] {
           if (state.prepare_standby) state.prepare_standby();
-          return state.context.run_one() > 0;
+          state.turn(true);
+          return !state.is_stopped;
         },
         [this] { post([] {}); });
   }
@@ -172,8 +210,7 @@ void EventLoop::prepare_standby(Task prepare) {
 
 void EventLoop::handle_signals(const std::vector<int>& signals, std::function<void(int)> handler) {
   state_->on_signal = std::move(handler);
-  for (const int signal : signals) state_->signals.add(signal);
-  state_->await_signal();
+  state_->sleeper.watch_signals(signals);
 }
 
 struct Descriptor::State : DescriptorSet::Member {
@@ -187,8 +224,7 @@ struct Descriptor::State : DescriptorSet::Member {
   void await(std::uint32_t event) {
     if (loop.descriptors.await(*this, event)) return;
     // A regular file, for example. The task finds out whether it can read or write.
-    asio::post(loop.context.get_executor(),
-               [self = shared_from_this(), event] { DescriptorSet::notify(*self, event); });
+    loop.post([self = shared_from_this(), event] { DescriptorSet::notify(*self, event); });
   }
 
   EventLoop::State& loop;
@@ -224,31 +260,12 @@ void Descriptor::close() {
   if (const auto state = std::exchange(state_, nullptr)) state->loop.descriptors.close(*state);
 }
 
-/// Asio arms its timerfd with an absolute deadline when a wait is zero. libfaketime shifts that
-/// deadline by its wall-clock offset, which stops all timers. A positive wait is always relative.
-struct PositiveWaits {
-  static SteadyClock::duration to_wait_duration(SteadyClock::duration wait) {
-    return std::max<SteadyClock::duration>(wait, std::chrono::microseconds{1});
-  }
-};
+struct LoopTimer::State {
+  State(EventLoop::State& owner, Task run) : loop(owner), task(std::move(run)) {}
 
-struct LoopTimer::State : std::enable_shared_from_this<LoopTimer::State> {
-  using Timer = asio::basic_waitable_timer<SteadyClock, PositiveWaits, Executor>;
-
-  State(EventLoop::State& loop, Task run)
-      : timer(loop.context.get_executor()), task(std::move(run)) {}
-
-  void start(SteadyClock::time_point moment) {
-    timer.expires_at(moment);
-    timer.async_wait([self = shared_from_this(), number = ++starts](const error_code& error) {
-      // A wait that was already queued when the timer moved is not an error.
-      if (!error && number == self->starts) self->task();
-    });
-  }
-
-  Timer timer;
+  EventLoop::State& loop;
   Task task;
-  std::uint64_t starts = 0;
+  EventLoop::State::Deadline deadline{};
 };
 
 LoopTimer::LoopTimer(EventLoop& loop, Task task)
@@ -259,7 +276,10 @@ LoopTimer::~LoopTimer() {
 }
 
 void LoopTimer::start_at(SteadyClock::time_point moment) {
-  state_->start(moment);
+  cancel();
+  state_->deadline = {moment, ++state_->loop.timer_starts};
+  // The loop shares the task, which may destroy its timer.
+  state_->loop.timers.emplace(state_->deadline, std::shared_ptr<const Task>{state_, &state_->task});
 }
 
 void LoopTimer::start_after(std::chrono::nanoseconds delay) {
@@ -267,8 +287,7 @@ void LoopTimer::start_after(std::chrono::nanoseconds delay) {
 }
 
 void LoopTimer::cancel() {
-  ++state_->starts;
-  state_->timer.cancel();
+  state_->loop.timers.erase(state_->deadline);
 }
 
 }  // namespace parley

@@ -12,6 +12,8 @@
 #include <optional>
 #include <thread>
 
+#include "apps/host/os/sleeper.h"
+
 namespace parley {
 namespace {
 
@@ -69,8 +71,9 @@ TEST_F(EventLoopTest, ATaskOfAnotherThreadWakesASleepingLoop) {
 
 // libfaketime shifts an absolute deadline by its wall-clock offset, and no timer fires any more.
 TEST_F(EventLoopTest, AnOverdueTimerIsArmedWithARelativeDeadline) {
-  LoopTimer overdue{loop_, [&] { loop_.stop(); }};
-  overdue.start_at(SteadyClock::now() - std::chrono::seconds{1});
+  const Descriptor socket = descriptor([] {});
+  Sleeper sleeper{socket.fd()};
+  sleeper.wake_by(SteadyClock::now() - std::chrono::seconds{1});
   std::vector<std::string> flags;
   for (const auto& descriptor : std::filesystem::directory_iterator{"/proc/self/fdinfo"}) {
     std::ifstream info{descriptor.path()};
@@ -78,7 +81,7 @@ TEST_F(EventLoopTest, AnOverdueTimerIsArmedWithARelativeDeadline) {
       if (line.starts_with("settime flags:")) flags.push_back(line);
     }
   }
-  loop_.run();
+  sleeper.sleep();
   if (flags.empty()) GTEST_SKIP() << "this kernel does not show the flags of a timerfd";
   for (const std::string& line : flags) EXPECT_EQ(line, "settime flags: 00");
 }
@@ -245,6 +248,24 @@ TEST_F(EventLoopTest, SignalsComeToTheLoop) {
   EXPECT_EQ(came, (std::vector{SIGUSR1, SIGUSR2}));
   std::signal(SIGUSR1, SIG_DFL);
   std::signal(SIGUSR2, SIG_DFL);
+}
+
+TEST_F(EventLoopTest, ABusyLoopStillServesTimersSignalsAndOtherThreads) {
+  std::jthread other;
+  loop_.handle_signals({SIGUSR1}, [&](int /*number*/) {
+    other = std::jthread{[&] { loop_.post([&] { loop_.stop(); }); }};
+  });
+  LoopTimer timer{loop_, [] { EXPECT_EQ(std::raise(SIGUSR1), 0); }};
+  int turns = 0;
+  Descriptor socket;
+  socket = descriptor([&] {
+    socket.await_readable();
+    if (++turns == 100) timer.start_after(std::chrono::milliseconds{3});
+  });
+  socket.await_readable();
+  send();
+  loop_.run();
+  EXPECT_GE(turns, 100);
 }
 
 TEST_F(EventLoopTest, ATaskAfterTheTurnFollowsThoseThatAreReady) {
