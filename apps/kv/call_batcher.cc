@@ -50,6 +50,7 @@ void CallBatcher::add(std::weak_ptr<Caller> caller, Ask ask) {
   Lane& lane = ask.reads                                 ? reads_
                : ask.value.size() > small_write_size_max ? large_writes_
                                                          : writes_;
+  if (&lane == &writes_) pacer_.on_write(now);
   lane.waiting.push_back({std::move(caller), std::move(ask), now, deadline});
   flush_soon();
 }
@@ -58,16 +59,37 @@ void CallBatcher::flush_soon() {
   if (std::exchange(flushing_soon_, true)) return;
   host_.post([this] {
     flushing_soon_ = false;
-    flush();
+    flush_due();
   });
 }
 
 void CallBatcher::flush() {
+  flush_due();
+  if (!writes_.waiting.empty()) flush(writes_, host_.now());
+}
+
+bool CallBatcher::holds_writes(Duration now) {
+  const Duration delay = pacer_.remaining(writes_.calls > 0, now);
+  if (delay == Duration{} || writes_.waiting.empty()) return false;
+  std::size_t commands = 0;
+  std::size_t bytes = 0;
+  for (const Member& member : writes_.waiting) {
+    commands += member.ask.batchable;
+    bytes += member.ask.value.size();
+    // A full batch gains nothing by waiting, and a write must keep most of its time.
+    const bool is_urgent = 4 * (now + delay - member.since) > member.deadline - member.since;
+    if (commands >= commands_max || bytes >= bytes_max || is_urgent) return false;
+  }
+  host_.wake_after(delay);
+  return true;
+}
+
+void CallBatcher::flush_due() {
   if (reads_.waiting.empty() && writes_.waiting.empty() && large_writes_.waiting.empty()) return;
   const Duration now = host_.now();
   // Reads come first, so that they do not wait for the sync of these writes.
   flush(reads_, now);
-  flush(writes_, now);
+  if (!holds_writes(now)) flush(writes_, now);
   flush(large_writes_, now);
 }
 
@@ -149,6 +171,8 @@ void CallBatcher::send(const std::shared_ptr<Batch>& batch, Duration now) {
         encode_call_of_parts(reads, timeout, {}, parts_of_call(members.front().ask.value).method);
   }
   ++batch->lane->calls;
+  batch->sent_at = now;
+  if (batch->lane == &writes_) pacer_.on_sent(now);
   const auto is_awaited = [&members] {
     return std::ranges::any_of(members, is_connected, &Member::caller);
   };
@@ -164,6 +188,7 @@ void CallBatcher::on_answer(const std::shared_ptr<Batch>& batch, std::optional<B
     // The buffers of a connection that was reset no longer count against any budget.
     std::erase_if(batch->lane->waiting, [](const Member& each) { return each.caller.expired(); });
   }
+  if (batch->lane == &writes_) pacer_.on_answered(batch->members.size(), now - batch->sent_at, now);
   if (value) batch->lane->succeeded_at = now;
   if (batch->unbounded) --batch->lane->unbounded_calls;
   if (!batch->lane->waiting.empty()) flush_soon();

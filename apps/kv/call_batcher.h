@@ -17,6 +17,7 @@
 #include <vector>
 
 #include "apps/kv/ask.h"
+#include "apps/kv/write_pacer.h"
 
 namespace parley::resp {
 
@@ -55,6 +56,8 @@ class CallBatcher {
                       ObjectService::Done done) = 0;
     virtual Duration now() const = 0;
     virtual void post(std::function<void()> task) = 0;
+    /// Calls flush_due after the delay. A later request replaces this one.
+    virtual void wake_after(Duration delay) = 0;
     virtual void observe_call(Duration took) = 0;
   };
 
@@ -65,6 +68,9 @@ class CallBatcher {
   void add(std::weak_ptr<Caller> caller, Ask ask);
   /// Submits what has been added, so that a call that is made next does not overtake it.
   void flush();
+  /// The same, except for the writes that the pacer holds.
+  void flush_due();
+  WritePacer& pacer() { return pacer_; }
 
  private:
   struct Member {
@@ -83,11 +89,13 @@ class CallBatcher {
     Lane* lane;
     std::vector<Member> members{};
     Duration deadline = Duration::max();
+    Duration sent_at{};
     std::size_t reply_limit = 0;
     bool unbounded = false;
   };
 
   void flush_soon();
+  bool holds_writes(Duration now);
   bool keeps_waiting(const Lane& lane, Member& member, Duration now);
   void flush(Lane& lane, Duration now);
   void send(const std::shared_ptr<Batch>& batch, Duration now);
@@ -99,6 +107,7 @@ class CallBatcher {
   Lane reads_;
   Lane writes_;
   Lane large_writes_;
+  WritePacer pacer_;  ///< Of `writes_`.
   bool flushing_soon_ = false;
 };
 

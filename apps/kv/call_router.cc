@@ -24,6 +24,11 @@ void CallRouter::submit(const std::weak_ptr<CallBatcher::Caller>& caller, Ask as
   submit_alone(caller, std::move(ask));
 }
 
+void CallRouter::wake_after(Duration delay) {
+  if (!batch_timer_) batch_timer_ = service_.driver().make_timer([this] { batcher_.flush_due(); });
+  batch_timer_->start_after(delay);
+}
+
 bool CallRouter::takes_reply_limit(const Ask& ask) {
   return ask.port == port_call && ask.served == nullptr && with_command_ != nullptr &&
          service_.cluster_version(facts_.instance) >= with_command_->since;

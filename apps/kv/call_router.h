@@ -19,6 +19,7 @@ class CallRouter final : private CallBatcher::Host {
   void submit(const std::weak_ptr<CallBatcher::Caller>& caller, Ask ask);
   /// Makes a call whose result no client waits for.
   void submit_unanswered(Ask ask) { submit(no_client_, std::move(ask)); }
+  void set_sync_time(Duration sync) { batcher_.pacer().set_sync_time(sync); }
 
  private:
   class NoClient final : public CallBatcher::Caller {
@@ -36,6 +37,7 @@ class CallRouter final : private CallBatcher::Host {
             ObjectService::Done done) override;
   Duration now() const override { return service_.driver().now(); }
   void post(std::function<void()> task) override { service_.driver().post(std::move(task)); }
+  void wake_after(Duration delay) override;
   void observe_call(Duration took) override { observe_(took); }
 
   bool takes_reply_limit(const Ask& ask);
@@ -47,6 +49,7 @@ class CallRouter final : private CallBatcher::Host {
   std::function<void(Duration)> observe_;
   const CommandInfo* with_command_ = facts_.commands.find("parley.with");
   CallBatcher batcher_{*this};
+  std::unique_ptr<ServiceDriver::Timer> batch_timer_;
   std::shared_ptr<NoClient> no_client_ = std::make_shared<NoClient>(*this);
   bool batches_ = false;
   std::uint16_t last_seed_ = 0;

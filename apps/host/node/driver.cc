@@ -264,7 +264,10 @@ void Driver::step_now(const NodeInput& input) {
 void Driver::take_writes() {
   next_.blocks = next_.blocks || output_.blocks();
   for (StoreChange& change : output_.persists) {
-    if (change.persist.mode == WriteMode::Reported) next_.reports.push_back(change.instance);
+    if (change.persist.mode == WriteMode::Reported) {
+      next_.reports.push_back(change.instance);
+      commit_delay_.on_write(SteadyClock::now().time_since_epoch());
+    }
     next_.bytes += size_of(change);
     count_write(change, statistics_.logs[change.instance]);
     next_.output.persists.push_back(std::move(change));
@@ -379,9 +382,13 @@ void Driver::settle() {
 }
 
 /// A quick sync waits for the end of the loop's turn, so that replies leave before it and the
-/// turn's writes share it. A slow disk is kept busy.
+/// turn's writes share it. A slow one waits only for the writers of the previous sync.
 void Driver::commit_soon() {
   if (committing_ || committing_soon_ || next_.output.persists.empty()) return;
+  if (sync_time_ >= CommitDelay::sync_min && !next_.blocks) {
+    const Duration delay = commit_delay_.remaining(SteadyClock::now().time_since_epoch());
+    if (delay > Duration{}) return commit_timer_.start_after(delay);
+  }
   if (!parts_.committer.is_quick()) return begin_commit();
   committing_soon_ = true;
   parts_.loop.after_turn([this] {
@@ -393,6 +400,7 @@ void Driver::commit_soon() {
 void Driver::begin_commit() {
   if (committing_ || next_.output.persists.empty()) return;
   committing_ = true;
+  commit_timer_.cancel();
   commit_began_ = SteadyClock::now();
   std::swap(syncing_, next_);
   std::size_t bytes = 0;
@@ -411,6 +419,10 @@ void Driver::on_committed(const Status& status, Duration took) {
   if (!status) return fail(status.error());
   const auto now = SteadyClock::now();
   reporter_->on_synced(took, now);
+  sync_time_ = std::min(took, sync_time_ + sync_time_ / 2 + 100us);
+  // Peers are told of a sync that takes long, but not of this delay, so it must stay short.
+  commit_delay_.on_committed(syncing_.reports.size(), std::min(sync_time_, DelayReport::period),
+                             now.time_since_epoch());
   statistics_.commit_seconds.observe(took);
   const bool was_stalled = stalled();
   perform(syncing_.output);

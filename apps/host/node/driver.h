@@ -30,6 +30,7 @@
 #include "apps/host/os/histogram.h"
 #include "apps/host/os/timer_heap.h"
 #include "apps/host/storage/committer.h"
+#include "apps/service/commit_delay.h"
 #include "core/base/prng.h"
 #include "core/kernel/node.h"
 
@@ -161,6 +162,8 @@ class Driver final : public LinkReceiver, private Chooser {
     return !committing_ && next_.output.persists.empty() && answered_.empty() && checks_.idle();
   }
   bool syncing() const { return committing_; }
+  /// About the shortest of the recent syncs.
+  Duration sync_time() const { return sync_time_; }
   /// About how much the steps have put out that is not durable yet.
   std::size_t unsynced_bytes() const { return syncing_.bytes + next_.bytes; }
   bool has_failed() const { return failed_; }
@@ -241,6 +244,9 @@ class Driver final : public LinkReceiver, private Chooser {
   bool committing_ = false;
   bool committing_soon_ = false;
   SteadyClock::time_point commit_began_{};
+  Duration sync_time_{};
+  CommitDelay commit_delay_;  ///< It counts the writes that are WriteMode::Reported.
+  LoopTimer commit_timer_{parts_.loop, [this] { commit_soon(); }};
   bool settling_soon_ = false;
   bool failed_ = false;
 

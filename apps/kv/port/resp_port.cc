@@ -211,6 +211,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
   }
 
   void submit(const std::shared_ptr<Connection>& connection, Ask ask) override {
+    router().set_sync_time(parts_.driver.sync_time());
     const std::uint64_t size_max = memory_.call_size_max(!ask.scalar_replies);
     if (ask.port != port_call || ask.value.size() <= size_max)
       return router().submit(connection, std::move(ask));

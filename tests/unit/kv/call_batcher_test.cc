@@ -57,7 +57,8 @@ class CallBatcherTest : public ::testing::Test, public CallBatcher::Host {
     calls_.push_back(decode_call(value).value());
     unanswered_.push_back(std::move(answer));
   }
-  Duration now() const override { return {}; }
+  Duration now() const override { return now_; }
+  void wake_after(Duration delay) override { wake_at_ = now_ + delay; }
   void post(std::function<void()> task) override { tasks_.push_back(std::move(task)); }
   void observe_call(Duration /*took*/) override {}
 
@@ -92,6 +93,8 @@ class CallBatcherTest : public ::testing::Test, public CallBatcher::Host {
   std::vector<std::shared_ptr<Peer>> peers_;
   std::vector<Call> calls_;
   std::vector<ObjectService::Done> unanswered_;
+  Duration now_ = 1s;
+  Duration wake_at_{};
   std::size_t answered_ = 0;
   std::uint64_t now_ms_ = 1'000;
 };
@@ -227,6 +230,78 @@ TEST_F(CallBatcherTest, ABatchIsBounded) {
   answer_all();
   EXPECT_EQ(calls_.size(), 4u);
   for (const Call& call : calls_) EXPECT_LE(call.method.size(), CallBatcher::bytes_max);
+}
+
+TEST_F(CallBatcherTest, OnASlowDiskWritersThatReturnShareOneCall) {
+  batcher_.pacer().set_sync_time(20ms);
+  for (int i = 0; i < 8; ++i) {
+    send("SET k v\r\n");
+    end_wake_up();
+  }
+  for (int round = 0; round < 6; ++round) {
+    ASSERT_EQ(calls_.size(), answered_ + 1) << round;
+    now_ += 21ms;
+    answer_next();
+    int replies = 0;
+    for (const auto& peer : peers_) {
+      end_wake_up();
+      now_ += 100us;
+      if (std::exchange(peer->said, {}).empty()) continue;
+      ++replies;
+      peer->send("SET k v\r\n");
+    }
+    end_wake_up();
+    EXPECT_EQ(replies == 8, round >= 2) << round;
+  }
+}
+
+TEST_F(CallBatcherTest, AWriteIsHeldOnlyBrieflyAndIsNotOvertaken) {
+  const auto calls_after = [this](std::string_view command) {
+    send(command);
+    end_wake_up();
+    return calls_.size();
+  };
+  batcher_.pacer().set_sync_time(20ms);
+  EXPECT_EQ(calls_after("SET a 1\r\n"), 1u);
+  EXPECT_EQ(calls_after("SET b 1\r\n"), 1u);
+  EXPECT_EQ(calls_after("GET a\r\n"), 2u);
+  EXPECT_EQ(wake_at_, now_ + 60ms);
+  now_ = wake_at_;
+  batcher_.flush_due();
+  EXPECT_EQ(calls_after("SET c 1\r\n"), 3u);
+  batcher_.flush();
+  EXPECT_EQ(calls_.size(), 4u);
+  batcher_.pacer().set_sync_time(200us);
+  EXPECT_EQ(calls_after("SET d 1\r\n"), 5u);
+}
+
+TEST(WritePacerTest, CallsOverlapIfTheDiskIsNotTheLimit) {
+  for (const Duration took : {Duration{6ms}, Duration{50ms}}) {
+    WritePacer pacer;
+    pacer.set_sync_time(5ms);
+    Duration now = 1s;
+    for (int call = 0; call < 10; ++call) {
+      pacer.on_write(now);
+      EXPECT_EQ(pacer.remaining(false, now), 0ms) << "a single client never waits";
+      pacer.on_sent(now);
+      now += took;
+      pacer.on_answered(1, took, now);
+    }
+    pacer.on_sent(now);
+    EXPECT_EQ(pacer.remaining(true, now) > 0ms, took == 6ms);
+  }
+}
+
+TEST(CommitDelayTest, WritersThatStayAwayAreAwaitedOnce) {
+  CommitDelay delay;
+  delay.on_committed(1, 20ms, 100ms);
+  delay.on_write(101ms);
+  delay.on_committed(4, 20ms, 121ms);
+  delay.on_write(122ms);
+  EXPECT_EQ(delay.remaining(122ms), 4ms);
+  EXPECT_EQ(delay.remaining(126ms), 0ms);
+  delay.on_committed(4, 20ms, 146ms);
+  EXPECT_EQ(delay.remaining(146ms), 0ms);
 }
 
 }  // namespace
