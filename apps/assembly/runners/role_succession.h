@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Opens a log that an earlier program wrote (docs/protocols/changing-programs.md). The earlier role
+// Opens a log that an earlier program wrote (docs/protocols/mommie-objects.md). The earlier role
 // replays it, and its state becomes one snapshot of the present role. A crash before that snapshot
 // is durable leaves a log of the earlier program.
 #pragma once

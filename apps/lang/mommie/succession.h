@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Compares the program of a backend with one that it SUCCEEDS, and translates the state of a role
-// from the earlier program to the present one (docs/protocols/changing-programs.md).
+// from the earlier program to the present one (docs/protocols/mommie-objects.md).
 #pragma once
 
 #include <map>
