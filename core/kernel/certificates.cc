@@ -28,6 +28,7 @@ std::optional<FrameView> signed_frame(const Certificate& certificate, const Endo
                                       Bytes& bytes) {
   Reader in{one.evidence};
   bytes.clear();
+  bytes.reserve(one.evidence.size() + certificate.record.size());
   Writer out{bytes};
   out.raw(in.bytes());
   out.raw(certificate.record);

@@ -26,7 +26,7 @@ SharedBytes encode_body(const Statement& statement, const FrameHeader& header) {
   // One scratch buffer a thread would be a global; records are small, so the
   // size is computed close enough and the vector grows at most once.
   Bytes out;
-  out.reserve(48 + statement.record.size());
+  out.reserve(128 + statement.record.size());
   Writer writer{out};
   writer.u8(frame_version);
   writer.u8(header.mechanism);
@@ -143,7 +143,7 @@ SealDomain::SealDomain(std::string_view deployment, std::uint64_t key_epoch) {
 
 void SealDomain::message(ByteView body, Bytes& out) const {
   out.clear();
-  out.reserve(prefix_.size() + body.size());
+  out.reserve(prefix_.size() + body.size() + 512);  // The signature cache appends the evidence.
   out.insert(out.end(), prefix_.begin(), prefix_.end());
   out.insert(out.end(), body.begin(), body.end());
 }

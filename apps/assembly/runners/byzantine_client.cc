@@ -129,6 +129,11 @@ void ByzantineClient::step(const Input& input, Effects& effects) {
     if (may_send_methods()) send_soon(effects);
     return;
   }
+  if (fired != nullptr && fired->timer == timer_batch_delay) {
+    now_.batch_delay.on_timeout();
+    if (may_send_methods()) send_soon(effects);
+    return;
+  }
   if (fired != nullptr && fired->timer == feed::timer_poll) return now_.events->on_timer(effects);
   const Deliver* deliver = std::get_if<Deliver>(&input);
   if (deliver != nullptr && deliver->type == feed::type_batch) {
@@ -205,6 +210,7 @@ void ByzantineClient::on_push(const Submit& submit, Effects& effects) {
   }
   now_.queue_bytes += method->size();
   now_.queue.push_back({submit.request, *std::move(method)});
+  now_.batch_delay.on_queued(now_.queue_bytes);
   if (may_send_methods()) send_soon(effects);
 }
 
@@ -240,6 +246,7 @@ void ByzantineClient::renew_ids(Effects& effects) {
 }
 
 bool ByzantineClient::may_send_methods() const {
+  if (now_.batch_delay.is_waiting()) return false;
   if (now_.queue.empty() || now_.open.size() + now_.downloading.size() >= open_calls_max)
     return false;
   return now_.open.empty() || now_.may_overlap || now_.queue_bytes >= call_bytes_max;
@@ -348,9 +355,19 @@ void ByzantineClient::on_returned(std::uint64_t id, ByteView results, Effects& e
     now_.downloading.emplace(id, std::move(call.pushes));
     downloads_.begin(id, decoded->content, effects);
   } else {
+    await_callers(call, effects);
     conclude_all(std::move(call.pushes), decoded->content, effects);
   }
   send_soon(effects);
+}
+
+void ByzantineClient::await_callers(const OpenCall& returned, Effects& effects) {
+  if (now_.rules == GatewayRules::FixedTimeouts) return;
+  std::size_t bytes = 0;
+  for (const Push& push : returned.pushes) bytes += push.method.size();
+  if (const std::optional<Duration> delay = now_.batch_delay.begin(bytes, now_.queue_bytes)) {
+    effects.push_back(SetTimer{timer_batch_delay, *delay, *delay});
+  }
 }
 
 /// Sending a call again would only add to the load of replicas that are slow.
@@ -542,6 +559,7 @@ void ByzantineClient::encode(StateWriter& out) const {
   }
   out.flag(now_.events.has_value());
   if (now_.events) now_.events->encode(out);
+  now_.batch_delay.encode(out);
 }
 
 }  // namespace parley

@@ -12,6 +12,7 @@
 #include <deque>
 #include <map>
 
+#include "apps/assembly/runners/batch_delay.h"
 #include "apps/assembly/runners/call_results.h"
 #include "apps/assembly/runners/event_follower.h"
 #include "apps/assembly/runners/result_downloads.h"
@@ -26,6 +27,7 @@ class ByzantineClient final : public RoleRunner, public EventSource, public Gate
   static constexpr TimerId timer_send{0xFFFFFFFE};
   static constexpr TimerId timer_tick{0xFFFFFFFD};
   static constexpr Duration tick = 250ms;
+  static constexpr TimerId timer_batch_delay{0xFFFFFFFB};
   static constexpr TimerId timer_overlap{0xFFFFFFFC};
   /// Most of a call's cost does not depend on its size. Methods therefore wait for the previous
   /// call and share the next one, unless they fill it or the network is slower than this.
@@ -90,6 +92,7 @@ class ByzantineClient final : public RoleRunner, public EventSource, public Gate
     std::uint64_t branches_opened = 0;
     std::deque<Push> queue{};
     std::size_t queue_bytes = 0;
+    BatchDelay batch_delay{};
     std::map<std::uint64_t, OpenCall> open{};                  ///< By id.
     std::map<std::uint64_t, std::vector<Push>> downloading{};  ///< By the id of their call.
     std::optional<feed::Follower> events{};
@@ -122,6 +125,7 @@ class ByzantineClient final : public RoleRunner, public EventSource, public Gate
   bool hear(const Output& output, Effects& effects) override;
   void on_returned(std::uint64_t id, ByteView results, Effects& effects);
   void adapt_timeout(std::uint64_t id, const OpenCall& returned);
+  void await_callers(const OpenCall& returned, Effects& effects);
   std::uint32_t timeout_of(const OpenCall& call) const;
   void follow_events(std::uint64_t position, Effects& effects);
   void finish_downloads(Effects& effects);

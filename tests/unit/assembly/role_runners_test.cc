@@ -152,6 +152,40 @@ TEST(ByzantineRunnersTest, MethodsThatArriveTogetherShareOneCall) {
   EXPECT_EQ(cluster.latest_id(), before + 1);
 }
 
+TEST(ByzantineRunnersTest, ACallWaitsForTheClientsThatWereJustAnswered) {
+  const std::string method = "large 1" + std::string(2'000, ' ');
+  for (const GatewayRules rules : {GatewayRules::FixedTimeouts, GatewayRules::FollowsProgress}) {
+    Cluster cluster;
+    Bytes clock = encode_host_clock(0, false);
+    clock.push_back(static_cast<std::uint8_t>(rules));
+    cluster.network.submit(gateway, cluster.network.new_request(), port_host_clock, clock);
+    const auto is_answered_at_once = [&] {
+      const RequestId request = cluster.push(view_of(method)).value();
+      cluster.network.deliver_all();
+      return cluster.outcome(request).has_value();
+    };
+    cluster.push(view_of(method));
+    ASSERT_TRUE(is_answered_at_once());
+    EXPECT_EQ(is_answered_at_once(), rules == GatewayRules::FixedTimeouts);
+    EXPECT_TRUE(is_answered_at_once()) << "both clients are back";
+    EXPECT_EQ(cluster.call("add"), "1") << "the timer ends a wait in vain";
+  }
+}
+
+TEST(ByzantineRunnersTest, ClientsThatDoNotComeBackAreRarelyAwaited) {
+  BatchDelay delay;
+  EXPECT_FALSE(delay.begin(200, 200)) << "a light load";
+  int delays = 0;
+  for (int call = 0; call < 1'000; ++call) {
+    if (delay.begin(10'000, 10'000)) ++delays;
+    delay.on_queued(12'000);
+    delay.on_timeout();
+    ASSERT_FALSE(delay.is_waiting());
+  }
+  EXPECT_GT(delays, 10);
+  EXPECT_LT(delays, 50);
+}
+
 TEST(ByzantineRunnersTest, IdsGrowAcrossRestartsEvenIfTheClockGoesBack) {
   Cluster cluster;
   std::uint64_t latest = 0;
