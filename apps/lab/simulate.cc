@@ -177,7 +177,8 @@ class Run final : public WorldObserver {
         notes_.emplace_back(declaration, 1);
       }
     }
-    poll_interrupt();  // A program that fires for ever keeps the time from reaching any alarm.
+    poll_interrupt();
+    check_that_time_passes(notes);
     if (!storage_.must_refuse(node)) violate_if_judged(programs_.undefined_in(node, notes));
     members_.on_notes(notes);
     storage_.on_notes(notes);
@@ -199,6 +200,7 @@ class Run final : public WorldObserver {
     violate(ado_clients_.on_durable(output));
     // A backend starts before its node refuses, and describes what it finds on the damaged disk.
     if (!simulator_.options_.refinement || storage_.must_refuse(node)) return;
+    if (hides_refinement_) return;
     for (const NodeOutput::Noted& noted : output.notes) {
       if (refinement_.of(noted.instance) != nullptr) ++covered_.backend_events;
     }
@@ -344,6 +346,9 @@ class Run final : public WorldObserver {
   }
 
   void form_coalition() {
+    for (const InstanceRoute& route : simulator_.tables_->instances) {
+      hides_refinement_ |= refinement_.of(route.id) != nullptr && !(route.hosts & faulty_).empty();
+    }
     faulty_.for_each([&](PrincipalId node) {
       report_.byzantine.push_back(simulator_.tables_->deployment.principals[node.value].name);
     });
@@ -465,6 +470,18 @@ class Run final : public WorldObserver {
     world_.submit(input.node, input.instance, request, input.port, input.arguments);
   }
 
+  /// A program that fires for ever would keep the run from its deadline, and fill the memory.
+  void check_that_time_passes(const std::vector<NodeOutput::Noted>& notes) {
+    if (instant_ != world_.now()) notes_of_instant_ = 0;
+    instant_ = world_.now();
+    notes_of_instant_ += notes.size();
+    if (notes_of_instant_ < 500'000 + 1'000 * std::uint64_t{world_.nodes_count()}) return;
+    violate(Violation{"livelock", "expected time to pass, found " +
+                                      std::to_string(notes_of_instant_) +
+                                      " events at one instant, of which the last is " +
+                                      notes.back().note.declaration->name});
+  }
+
   void poll_interrupt() {
     if (!interrupt_ || !interrupt_()) return;
     report_.is_interrupted = true;
@@ -549,6 +566,9 @@ class Run final : public WorldObserver {
   ProgramChecks programs_;
   Prng invention_;
   std::vector<ProgramInput> inputs_;
+  Duration instant_{};
+  std::uint64_t notes_of_instant_ = 0;
+  bool hides_refinement_ = false;  ///< The check would miss the events of a Byzantine member.
   bool healed_ = false;
   bool ending_ = false;
   bool is_extended_ = false;  ///< All callers finished, and the run continues for the programs.

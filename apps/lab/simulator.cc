@@ -324,6 +324,7 @@ void Simulator::steer(const Plan& plan, const Interrupt& interrupt, RunReport& r
                           .interrupt = interrupt});
     report.behaviours[Behaviour::Steer] += outcome.rounds;
     report.machine_steps += outcome.machine_steps;
+    report.inputs_offered += outcome.inputs_offered;
     report.violation = std::move(outcome.violation);
     report.is_interrupted = outcome.is_interrupted;
   }

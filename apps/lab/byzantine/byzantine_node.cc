@@ -62,6 +62,8 @@ NodeInput ByzantineNode::admit(PrincipalId from, ByteView bytes) {
 void ByzantineNode::step(const NodeInput& input, NodeOutput& out) {
   out.clear();
   if (const auto* fired = std::get_if<NodeTimerFired>(&input)) {
+    // The disk reports a background write under the key of the machine that made it.
+    if (fired->key.owner == TimerKey::Owner::Machine) return step_twin(0, input, out);
     return on_timer(fired->key.timer, out);
   }
   if (const auto* reload = std::get_if<Reload>(&input)) {

@@ -185,6 +185,7 @@ bool Adversary::give_inputs() {
     const auto [node, input] = inputs[i];
     if (input->port != port || !waiting.contains(node)) continue;
     waiting.erase(node);
+    ++context_.inputs_offered;
     inputs.erase(inputs.begin() + static_cast<std::ptrdiff_t>(i));
     execution_.perform({Action::Kind::Input, {node}, port.value, input->arguments});
   }

@@ -37,6 +37,7 @@ struct Context {
   std::vector<bool> forms_quorums;  ///< By record type: some pattern counts its issuers.
   std::uint64_t machine_steps = 0;
   std::uint64_t firings = 0;
+  std::uint64_t inputs_offered = 0;
 };
 
 struct Statement {

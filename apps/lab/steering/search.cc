@@ -25,6 +25,7 @@ class Search {
   Outcome run() {
     while (!is_over()) continue_from(pick());
     outcome_.machine_steps = context_.machine_steps;
+    outcome_.inputs_offered = context_.inputs_offered;
     return std::move(outcome_);
   }
 

@@ -32,6 +32,7 @@ struct Setting {
 struct Outcome {
   std::uint64_t rounds = 0;
   std::uint64_t machine_steps = 0;
+  std::uint64_t inputs_offered = 0;      ///< From Setting::inputs.
   std::optional<Violation> violation{};  ///< Its message ends with the schedule.
   bool is_interrupted = false;
 };

@@ -54,8 +54,9 @@ std::vector<CheckTally> built_in_checks(const Simulator& simulator, const Plan& 
   }
   if (!deployment.objects.empty()) {
     add("ado_refinement", covered.backend_events, "event",
-        simulator.options().refinement ? "no backend reported an event of the ADO model"
-                                       : "disabled by --no-refinement");
+        !simulator.options().refinement ? "disabled by --no-refinement"
+        : run.byzantine.empty()         ? "no backend reported an event of the ADO model"
+                                        : "Byzantine members report no events of the ADO model");
   }
   if (!deployment.dapps.empty() && !covered.applies_changes) {
     const auto ended = run.notes.find(dapp::notes::ended.name);

@@ -96,16 +96,17 @@ TEST_F(ModelAndRuntimeTest, AProgramWithoutPropertiesDoesNotPassIfItIsUndefinedO
        ": TRANSITION T evaluates an undefined expression in line 1"},
       {"WHERE 1 DIV x > 0 @@{ x <- 1; @@}", "", 1,
        "the condition of TRANSITION T evaluates an undefined"},
-      {"@@{ x <- 1; @@} TRANSITION Spin WHERE x > 0 @@{ x <- 3 - x; @@}", " --time-limit 1", 3,
-       "only 0 of"},
+      {"@@{ x <- 1; @@} TRANSITION Spin WHERE x > 0 @@{ x <- 3 - x; @@}", "", 1, "livelock"},
+      {"@@{ START t AFTER 1 ms; @@} WHEN TIMEOUT t @@{ START t AFTER 1 ms; @@}",
+       " --ticks 100000000 --time-limit 1", 3, "only 0 of"},
   };
   const std::string start =
       "PROGRAM Edge; CONSTANT Set<Principal> N; "
-      "ROLE Node : N { VAR Int x = 0; INPUT go(); TRANSITION T WHEN INPUT go() ";
+      "ROLE Node : N { VAR Int x = 0; TIMER t; INPUT go(); TRANSITION T WHEN INPUT go() ";
   for (const auto& [rest, options, status, report] : cases) {
     save("edge.mommie", start + rest + '}');
     const Finished run =
-        run_parley("simulate --faults none " + save("edge.toml", two_nodes) + options);
+        run_parley("simulate --faults none --seeds 1 " + save("edge.toml", two_nodes) + options);
     EXPECT_EQ(run.status, status) << run.output;
     EXPECT_THAT(run.output, ::testing::HasSubstr(report));
   }

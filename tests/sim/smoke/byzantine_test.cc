@@ -198,6 +198,14 @@ TEST(ByzantineTest, CorruptRuntimeMessagesStopTheNodesOfABackendForCrashes) {
   EXPECT_EQ(failure(campaign(lab, plan, report.runs)), "");
 }
 
+TEST(ByzantineTest, AByzantineNodeMayAlsoHostABackendThatWritesInTheBackground) {
+  Plan plan = only(Behaviour::Replay, {});
+  plan.workloads = {{.asking = Asking::Call, .clients = 1}};
+  plan.expect_agreement = plan.expect_progress = false;
+  plan.progress_ticks = 3'000;
+  EXPECT_EQ(campaign(SimulatedDeployment{"steady.toml"}, plan, 1).callers_done, 1U);
+}
+
 TEST(ByzantineTest, ACompromisedThirdPartySpeaksForCorrectNodes) {
   const auto lab = broadcast({.non_repudiation = R"({ use = "ttp", party = "notary" })"});
   const CampaignReport report = campaign(*lab, only(Behaviour::ThirdParty, {}, 0), 50);
