@@ -21,7 +21,6 @@ namespace {
 std::vector<parley_field> fields_of(const mommie::Program& program) {
   std::vector<parley_field> fields;
   for (const mommie::Constant& constant : program.constants) {
-    if (constant.type.kind == mommie::TypeKind::Seq) continue;  // It keeps its default.
     const bool single = constant.type.kind == mommie::TypeKind::Principal;
     const bool group = single || constant.type.kind == mommie::TypeKind::Set;
     fields.push_back({.name = constant.name.c_str(),
@@ -70,6 +69,7 @@ TEST(ProgramsTest, EveryShippedProgramKeepsTheRulesOfItsKind) {
   std::size_t programs = 0;
   for (const std::filesystem::path& file : mommie::programs_below("apps/examples")) {
     if (file.parent_path().filename() == "checks") continue;  // It only adds properties and tests.
+    if (file.string().ends_with("_proof.mommie")) continue;   // It only adds lemmas.
     // A Byzantine backend is a plugin of another kind, and needs the runtime of its object.
     if (std::ranges::any_of(compiled(file).program.roles, &mommie::Role::calls_object)) continue;
     ++programs;
