@@ -130,13 +130,13 @@ void RoleMachine::perform(Replay* replay, Effects& effects) {
     publish(std::move(statement), replay, effects);
   }
   for (const Deeds::Forget& past : deeds_.forgets) {
+    const std::size_t before = known_.size();
     known_.forget(*role_, past.type, past.prefix, past.below);
     // A condition on KNOWN may have changed in either direction.
     for (const std::uint16_t pattern : tables_->patterns_of(past.type)) {
       agenda_.pool_changed(pattern);
-      // The FORGET may have dropped nothing, so conditions must not wake each other this way.
-      const TriggerKind trigger = tables_->shape.transitions[firing_.ids.transition].trigger;
-      if (trigger != TriggerKind::Condition) wake_conditions(pattern);
+      // Conditions whose FORGETs drop nothing would wake each other for ever.
+      if (known_.size() < before) wake_conditions(pattern);
     }
   }
 }
