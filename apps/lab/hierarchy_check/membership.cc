@@ -9,6 +9,8 @@
 namespace parley::hierarchy_check {
 
 void Model::for_each_initial(const Visit& visit) {
+  // The answers to the questions of all components multiply before the search sees any limit.
+  constexpr std::size_t initial_states_max = 4'096;
   const std::uint32_t everybody = (1U << test_.components) - 1;
   for (std::uint32_t absent = 0; absent < everybody; ++absent) {
     if (static_cast<std::uint32_t>(std::popcount(absent)) > test_.joins) continue;
@@ -24,6 +26,10 @@ void Model::for_each_initial(const Visit& visit) {
       for (std::uint32_t component = 0; component < test_.components; ++component) {
         if ((absent >> component & 1) != 0) continue;
         for (const State& state : std::exchange(states, {})) {
+          if (states.size() >= initial_states_max) {
+            limit_hit_ = "4,096 combinations of answers at the start";
+            break;
+          }
           kind == Step::Kind::Start
               ? perform(state, {kind, component}, {Command::Kind::Start}, keep)
               : configure(state, component, keep);
