@@ -10,7 +10,15 @@ add_library(parley_random_models STATIC fuzz/programs/random_model.cc
   fuzz/programs/random_program.cc)
 target_link_libraries(parley_random_models PUBLIC parley_base)
 parley_set_optimization(parley_random_models ${PARLEY_UNOPTIMIZED})
-set_target_properties(parley_random_models PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
+add_library(parley_random_sources STATIC fuzz/programs/random_protocol.cc
+  fuzz/programs/random_text.cc)
+target_link_libraries(parley_random_sources PUBLIC parley_random_models parley_directories)
+parley_set_optimization(parley_random_sources ${PARLEY_UNOPTIMIZED})
+# Reads the grammars in the documents.
+add_library(parley_ebnf STATIC unit/lang/mommie/ebnf.cc)
+target_link_libraries(parley_ebnf PUBLIC parley_base)
+set_target_properties(parley_random_models parley_random_sources parley_ebnf
+  PROPERTIES DISABLE_PRECOMPILE_HEADERS ON)
 
 add_subdirectory(fixtures/plugins)
 add_subdirectory(fixtures/authenticator_interactive)
@@ -27,7 +35,8 @@ parley_add_test(unit loader parley_host)
 parley_add_test(unit assembly parley_lab object_kv_objects)
 parley_add_test(unit checkers parley_lab)
 parley_add_test(unit plugins/kit parley_lab)
-parley_add_test(unit lang parley_emitters parley_random_models nlohmann_json::nlohmann_json)
+parley_add_test(unit lang parley_emitters parley_random_models parley_ebnf
+  nlohmann_json::nlohmann_json)
 parley_add_test(unit host parley_host parley_replay parley_language)
 parley_add_test(unit health parley_driver)
 parley_add_test(unit tls parley_driver OpenSSL::SSL)
@@ -345,7 +354,10 @@ add_executable(write_models fuzz/programs/write_models.cc)
 target_link_libraries(write_models PRIVATE parley_random_models)
 parley_set_optimization(write_models ${PARLEY_UNOPTIMIZED})
 # The programs of apps/examples, and known mistakes in them.
-parley_add_test(explore programs parley_lab parley_random_models)
+parley_add_test(explore programs parley_host parley_lab parley_random_sources parley_ebnf)
+add_dependencies(explore_programs_test authenticator_hmac_sha256 authenticator_ideal store_journal
+  backend_multi_paxos backend_chain backend_vertical_paxos object_register
+  topology_token_ring topology_tree topology_star topology_sst topology_gossip)
 # `parley check` against TLC's recorded results, and the script that compares them.
 parley_add_command_test(explore_tlc_table explore 900
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tlc/table.sh compare $<TARGET_FILE:parley> NEEDS parley)
@@ -447,8 +459,8 @@ set(PARLEY_RANDOM_SEED 1 CACHE STRING "The first one's seed")
 option(PARLEY_OPTIMIZE_PROGRAMS "Compile the random programs at -O2, as `parley compile` does" OFF)
 parley_glob(programs ${PARLEY_EXAMPLES}/*/*.mommie fixtures/programs/*.mommie)
 list(FILTER programs EXCLUDE REGEX "/examples/(pbft|hotstuff)/")  # They are built as plugins.
-add_executable(write_programs fuzz/programs/write_programs.cc fuzz/programs/random_protocol.cc)
-target_link_libraries(write_programs PRIVATE parley_random_models parley_emitters parley_directories)
+add_executable(write_programs fuzz/programs/write_programs.cc)
+target_link_libraries(write_programs PRIVATE parley_random_sources parley_emitters)
 parley_set_optimization(write_programs ${PARLEY_UNOPTIMIZED})
 function(parley_write_programs output language)
   add_custom_command(OUTPUT ${output} VERBATIM

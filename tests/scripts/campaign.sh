@@ -189,8 +189,8 @@ campaign_explore() {
     --gtest_filter='ExplorerReductionsTest.*'
   say "following runs of real nodes in the model of parley check"
   compile build explore_programs_test
-  PARLEY_COVERAGE_PROGRAMS=${PARLEY_COVERAGE_PROGRAMS:-5000} build/bin/explore_programs_test \
-    --gtest_filter='ModelCoverageTest.*'
+  PARLEY_COVERAGE_PROGRAMS=${PARLEY_COVERAGE_PROGRAMS:-2000} build/bin/explore_programs_test \
+    --gtest_filter='*CoverageTest.*'
 }
 
 # Compares interpreted and compiled programs step by step, in a separate build folder.

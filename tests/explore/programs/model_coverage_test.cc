@@ -2,22 +2,22 @@
 //
 // Every state that real role machines reach must be reachable in the model of `parley check`, and
 // the model must allow a run to end wherever the real one does. Otherwise "holds" could be wrong.
-//
-// PARLEY_COVERAGE_PROGRAMS sets the number of random programs of each kind, and
-// PARLEY_COVERAGE_FIRST the first seed.
+// See following.h.
 #include <gtest/gtest.h>
 
-#include <cstdlib>
 #include <fstream>
 #include <iostream>
 #include <sstream>
 
 #include "apps/lab/check/assumptions.h"
+#include "apps/lab/check/search.h"
+#include "apps/lab/program/property_monitor.h"
 #include "apps/lang/mommie/walk.h"
 #include "tests/explore/programs/budgeted_run.h"
 #include "tests/explore/programs/model_follower.h"
 #include "tests/fuzz/programs/random_model.h"
 #include "tests/fuzz/programs/random_program.h"
+#include "tests/fuzz/programs/random_text.h"
 #include "tests/support/directories.h"
 #include "tests/support/repetitions.h"
 
@@ -27,6 +27,7 @@ namespace {
 using testing::BudgetedRun;
 using testing::DeployedProgram;
 using testing::ModelFollower;
+using testing::RunFaults;
 using testing::RunStep;
 using Verdict = ModelFollower::Verdict;
 
@@ -37,6 +38,7 @@ struct Coverage {
   std::uint64_t crashes = 0;
   std::uint64_t timeouts = 0;
   std::uint64_t undone = 0;
+  std::uint64_t lies = 0;
   std::uint64_t quiet = 0;      ///< Runs whose end was compared too.
   std::uint64_t abandoned = 0;  ///< Runs that were followed only in part.
   std::uint64_t assumed = 0;    ///< Runs that may have broken an assumption that `check` reports.
@@ -46,7 +48,7 @@ struct Coverage {
     std::cout << programs << " programs, " << runs << " runs (" << quiet << " to a quiet end, "
               << abandoned << " abandoned, " << assumed << " outside the stated assumptions), "
               << firings << " firings, " << timeouts << " timeouts, " << crashes
-              << " crashes that undid " << undone << " events\n";
+              << " crashes that undid " << undone << " events, " << lies << " Byzantine records\n";
   }
 };
 
@@ -57,13 +59,20 @@ std::string text_of_step(const CheckedProgram& program, const RunStep& step) {
   return name + " fires " + program.role(step.node).transitions[*step.event->transition].name;
 }
 
+CheckedProgram checked(const DeployedProgram& deployed) {
+  const mommie::check::Instance& model = *deployed.model;
+  return CheckedProgram{
+      {"", "", deployed.program(), model.constants, model.test->principals, &stand_in_hash}};
+}
+
 /// Returns what the model does not allow; empty if there is nothing.
 std::string follow(const DeployedProgram& deployed, const BudgetedRun& run, Coverage& coverage) {
   const mommie::check::Instance& model = *deployed.model;
-  const CheckedProgram program{
-      {"", "", deployed.program(), model.constants, model.test->principals}};
-  ModelFollower follower{model, program};
+  const CheckedProgram program = checked(deployed);
+  ModelFollower follower{model, program, run.beginning};
   std::string story;
+  for (const PrincipalId liar : run.byzantine.members())
+    story += "\n  " + program.principals()[liar.value] + " is Byzantine";
   Verdict verdict = Verdict::Allowed;
   for (const RunStep& step : run.steps) {
     story += "\n  " + text_of_step(program, step);
@@ -99,12 +108,13 @@ std::string follow(const DeployedProgram& deployed, const BudgetedRun& run, Cove
 }
 
 void compare(const DeployedProgram& deployed, std::uint64_t runs, Coverage& coverage,
-             bool loses_logs = false) {
+             RunFaults faults = RunFaults::Modelled) {
   ++coverage.programs;
   for (std::uint64_t seed = 1; seed <= runs && coverage.discrepancy.empty(); ++seed) {
-    const BudgetedRun run{deployed, seed, loses_logs};
+    const BudgetedRun run{deployed, seed, faults};
     ++coverage.runs;
     coverage.undone += run.undone;
+    coverage.lies += run.lies;
     coverage.discrepancy = follow(deployed, run, coverage);
   }
 }
@@ -141,36 +151,41 @@ void raise_budgets(mommie::check::Instance& model, std::int64_t crashes) {
   }
 }
 
-std::uint64_t setting(const char* name, std::uint64_t otherwise) {
-  const char* text = std::getenv(name);
-  return text == nullptr ? otherwise : std::strtoull(text, nullptr, 10);
-}
+using SourceOf = std::function<std::string(std::uint64_t seed)>;
 
-Coverage compare_random(std::uint64_t programs, std::string (*source_of)(std::uint64_t seed)) {
+/// The constructs of the grammar that no followed program has had yet.
+struct UnusedConstructs {
+  mommie::Ebnf grammar{testing::documented_grammar("mommie-grammar.md")};
+  std::set<std::string> left = grammar.constructs();
+};
+
+Coverage compare_random(std::uint64_t programs, const SourceOf& source_of,
+                        UnusedConstructs* unused = nullptr) {
   Coverage coverage;
-  const std::uint64_t first = setting("PARLEY_COVERAGE_FIRST", 1);
-  const std::uint64_t end = first + setting("PARLEY_COVERAGE_PROGRAMS", programs);
-  for (std::uint64_t seed = first; seed < end; ++seed) {
+  const std::vector<std::uint64_t> seeds = testing::program_seeds(programs);
+  for (const std::uint64_t seed : seeds) {
     const std::string source = source_of(seed);
     DeployedProgram deployed{source};
     if (!deployed.errors.empty() || calls_unsuitable_function(*deployed.model)) continue;
     raise_budgets(*deployed.model, static_cast<std::int64_t>(seed % 4));
     compare(deployed, 4, coverage);
+    Diagnostics diagnostics;
+    if (unused != nullptr)
+      unused->grammar.erase_used(mommie::tokenize({"", source}, diagnostics).tokens, unused->left);
     if (coverage.discrepancy.empty()) continue;
     ADD_FAILURE() << "seed " << seed << ", " << seed % 4
                   << " crashes: " << std::exchange(coverage.discrepancy, {}) << '\n'
                   << source;
   }
   coverage.print();
-  EXPECT_GT(coverage.programs * 4, end - first) << "most programs were skipped";
+  EXPECT_GT(coverage.programs * 4, seeds.size()) << "most programs were skipped";
   EXPECT_LT((coverage.abandoned + coverage.assumed) * 4, coverage.runs);
   return coverage;
 }
 
 /// Makes some more variables and records VOLATILE. The LEADSTO makes the model track UNTIL.
 std::string protocol_like(std::uint64_t seed) {
-  std::istringstream lines{fuzz::random_model(
-      "Subject", seed, {.byzantine = false, .undefined = false, .digests = false})};
+  std::istringstream lines{fuzz::random_model("Subject", seed, {.undefined = false})};
   Prng prng{seed};
   std::string source;
   for (std::string line; std::getline(lines, line);) {
@@ -181,7 +196,7 @@ std::string protocol_like(std::uint64_t seed) {
   return source;
 }
 
-std::string with_every_construct(std::uint64_t seed) {
+std::string with_random_types(std::uint64_t seed) {
   return fuzz::random_program("Subject", seed, {.digests = false, .imports = false}) + R"(
 PROPERTY Trivial == TRUE LEADSTO TRUE;
 TEST small_instance {
@@ -198,11 +213,82 @@ TEST(ModelCoverageTest, RunsOfRandomProtocolsAreBehavioursOfTheModel) {
   EXPECT_GT(coverage.quiet, coverage.runs / 2);
   EXPECT_GT(coverage.timeouts, 0U);
   EXPECT_GT(coverage.undone, 0U);
+  EXPECT_GT(coverage.lies, 0U);
+}
+
+TEST(ModelCoverageTest, RunsOfProgramsWithRandomTypesAreBehavioursOfTheModel) {
+  const Coverage coverage = compare_random(repetitions(100), &with_random_types);
+  EXPECT_GT(coverage.firings, coverage.runs / 2);
 }
 
 TEST(ModelCoverageTest, RunsOfProgramsWithEveryConstructAreBehavioursOfTheModel) {
-  const Coverage coverage = compare_random(repetitions(100), &with_every_construct);
-  EXPECT_GT(coverage.firings, coverage.runs / 2);
+  UnusedConstructs unused;
+  // These concern files, compiled code and the object engine, which the model does not describe.
+  for (const char* construct :
+       {R"(declaration: "IMPORT" text ";")", "program: declaration",
+        R"(program: "SUCCEEDS" text ";")", R"(body: "BODY" "CPP" cpp)", R"(role: "IMPLEMENTS")",
+        R"(role: "CALLS")", R"(role: ( "IMPLEMENTS" | "CALLS" ) "OBJECT")"}) {
+    EXPECT_EQ(unused.left.erase(construct), 1U) << construct;
+  }
+  const Coverage coverage = compare_random(40, fuzz::RandomText{"mommie"}, &unused);
+  EXPECT_GT(coverage.firings, coverage.runs * 4);
+  EXPECT_GT(coverage.lies, 0U);
+  testing::expect_all_used(unused.left);
+}
+
+/// Replaces the properties of a random model with the claim that a member fires transition T1 or T2
+/// once any member has fired T0.
+std::string with_claim_of_progress(std::uint64_t seed) {
+  std::istringstream lines{
+      fuzz::random_model("Subject", seed, {.byzantine = false, .undefined = false})};
+  const std::string awaited = seed % 3 == 0 ? "  TRANSITION T2" : "  TRANSITION T1";
+  std::string source;
+  bool is_awaited = false;
+  for (std::string line; std::getline(lines, line);) {
+    if (line.starts_with("INVARIANT") || line.starts_with("PROPERTY") || line.starts_with("AUDIT"))
+      continue;
+    if (line.starts_with("ROLE")) line += " OUTPUT progress();";
+    if (std::exchange(is_awaited, line.starts_with(awaited)))
+      line.insert(line.rfind("@@}"), "OUTPUT progress(); ");
+    source.append(line).append("\n");
+  }
+  return source + "PROPERTY Progress == (PUBLISHED [ALL >= 1] R0) LEADSTO " +
+         (seed % 4 < 2 ? "FORALL" : "EXISTS") + " n IN N : OUTPUT progress AT n;\n";
+}
+
+/// Whether a LEADSTO is still waiting at the end of a run in which nothing more will happen.
+bool stalls(const CheckedProgram& program, const BudgetedRun& run) {
+  PropertyMonitor monitor{program, {.safety = false}};
+  for (const RunStep& step : run.steps) monitor.on_event(step.node, step.event.value());
+  return run.is_quiet && monitor.is_waiting_since(monitor.states());
+}
+
+TEST(ModelCoverageTest, WhatMustEventuallyHappenHappensWithoutFaults) {
+  testing::Counts counts;
+  for (const std::uint64_t seed : testing::program_seeds(100)) {
+    const std::string source = with_claim_of_progress(seed);
+    DeployedProgram deployed{source};
+    ASSERT_EQ(deployed.errors, "") << source;
+    if (calls_unsuitable_function(*deployed.model)) continue;
+    deployed.model->crashes = 0;
+    deployed.model->faulty.resize(1);
+    const auto report = mommie::check::search(*deployed.model, {.states_max = 2'000});
+    const bool holds = report.complete() && report.cut_by_bound.empty() && report.beyond == 0;
+    ++counts[holds ? "holds" : report.violation ? "violated" : "undecided"];
+    if (!holds) continue;
+    const CheckedProgram program = checked(deployed);
+    for (std::uint64_t i = 0; i < 3; ++i) {
+      const BudgetedRun run{deployed, seed * 3 + i, RunFaults::None};
+      ++counts[run.is_quiet ? "quiet runs" : "runs beyond the budgets"];
+      EXPECT_FALSE(stalls(program, run)) << "seed " << seed << '\n' << source;
+    }
+    if (stalls(program, {deployed, seed, RunFaults::LostFrames}))
+      ++counts["noticed the seeded difference"];
+  }
+  testing::print_counts(counts);
+  EXPECT_GT(counts["violated"], 0U);
+  EXPECT_GT(counts["quiet runs"], counts["runs beyond the budgets"] * 4);
+  EXPECT_GT(counts["noticed the seeded difference"], 0U);
 }
 
 std::string example(const std::string& name) {
@@ -234,6 +320,10 @@ TEST(ModelCoverageTest, ConditionsThatDependOnDeliveryOrForgetAgree) {
       R"(TRANSITION Wait WHEN [ME, ME, NOONE] Cached
          UNLESS KNOWN [ME, ME, NOONE] Kept BECAUSE "test" @@{ seen <- TRUE; @@}
          TRANSITION Drop WHEN [ME, ME, NOONE] Kept
+         @@{ used <- TRUE; FORGET [ME, ME, NOONE] Kept {{ term < 1; }}; @@})",
+      R"(TRANSITION Use WHEN [ME, ME, NOONE] Kept @@{ used <- TRUE; @@}
+         TRANSITION Wait WHERE used @@{ IF NOT KNOWN [ME, ME, NOONE] Kept { seen <- TRUE; } @@}
+         TRANSITION Drop WHERE used
          @@{ used <- TRUE; FORGET [ME, ME, NOONE] Kept {{ term < 1; }}; @@})"};
   for (const std::string& text : transitions) {
     const DeployedProgram deployed{R"(PROGRAM Corner;
@@ -266,7 +356,7 @@ void expect_noticed(const std::string& source, void (*mutate)(mommie::check::Ins
   compare(deployed, 40, coverage);
   ASSERT_EQ(coverage.discrepancy, "");
   if (mutate != nullptr) mutate(*deployed.model);
-  compare(deployed, 40, coverage, mutate == nullptr);
+  compare(deployed, 40, coverage, mutate == nullptr ? RunFaults::LostLogs : RunFaults::Modelled);
   EXPECT_NE(coverage.discrepancy.find(last_step + "\nwhich leads to"), std::string::npos)
       << coverage.discrepancy;
 }
@@ -291,6 +381,19 @@ TEST(ModelCoverageTest, AModelWithoutForgetIsNoticed) {
     }
     TEST t { N = {n1}; INPUT take <= 2; INPUT drop <= 1; })",
                  ignore_forget, "n1 fires Take");
+}
+
+TEST(ModelCoverageTest, AModelWithoutByzantineStatementsIsNoticed) {
+  const auto trust_everybody = [](mommie::check::Instance& model) { model.issuers.front() = {}; };
+  expect_noticed(R"(PROGRAM Rumours;
+    CONSTANT Set<Principal> N;
+    RECORD Claim { Bool lie; }
+    ROLE Node : N {
+      ON START @@{ PUBLISH [ME, N, NOONE] Claim(FALSE); @@}
+      TRANSITION Believe WHEN [n: N == 1, ME, NOONE] Claim {{ lie == TRUE; }} @@{ @@}
+    }
+    TEST t { N = {n1, n2, n3}; BYZANTINE <= 1; })",
+                 trust_everybody, " fires Believe");
 }
 
 TEST(ModelCoverageTest, AModelWithoutUntilIsNoticed) {

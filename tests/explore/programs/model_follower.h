@@ -16,15 +16,17 @@
 #include "apps/lab/check/step_table.h"
 #include "apps/lab/program/program_state.h"
 #include "tests/explore/programs/budgeted_run.h"
+#include "tests/explore/programs/following.h"
 
 namespace parley::testing {
 
 class ModelFollower {
  public:
-  enum class Verdict : std::uint8_t { Allowed, Impossible, TooManyStates };
+  using Verdict = Followed;
 
-  /// Both outlive it. No member fails in the model's first initial state.
-  ModelFollower(const mommie::check::Instance& model, const CheckedProgram& program)
+  /// The first two outlive it. `beginning` is the number of the initial state.
+  ModelFollower(const mommie::check::Instance& model, const CheckedProgram& program,
+                std::size_t beginning)
       : model_(model),
         program_(program),
         real_(program),
@@ -32,7 +34,7 @@ class ModelFollower {
         behaviour_(model, states_),
         visible_(std::vector<bool>(states_.columns.count)),
         steps_(model, states_, behaviour_, visible_),
-        current_(behaviour_.beginnings().front()) {
+        current_(behaviour_.beginnings()[beginning]) {
     for (const std::uint32_t state : current_) fitting_.push_back({state});
   }
 
@@ -126,25 +128,42 @@ class ModelFollower {
       const mommie::Role& role = model_.program->roles[part.role];
       const auto& columns = states_.columns.roles[part.role];
       for (std::size_t i = 0; i < role.variables.size(); ++i) {
-        if (real.variables[part.variables + i] != cell(columns.variables + i)) return false;
+        if (real.variables[part.variables + i] !=
+            on_node(*model_.program, role.variables[i].type, cell(columns.variables + i)))
+          return false;
       }
       for (std::size_t i = 0; i < role.inputs.size(); ++i) {
-        if (!std::ranges::equal(real.inputs[part.inputs + i], cell(columns.taken + i).list()))
+        if (real.inputs[part.inputs + i] != calls_on_node(role.inputs[i], cell(columns.taken + i)))
           return false;
       }
       for (std::size_t i = 0; i < role.outputs.size(); ++i) {
-        if (!std::ranges::equal(real.outputs[part.outputs + i], cell(columns.made + i).list()))
+        if (real.outputs[part.outputs + i] !=
+            calls_on_node(role.outputs[i], cell(columns.made + i)))
           return false;
       }
     }
-    for (std::size_t type = 0; type < real.published.size(); ++type) {
-      const auto same = [](const auto& statement, const mommie::Value& modelled) {
-        return statement.first == modelled.list()[0] && statement.second == modelled.list()[1];
-      };
-      const mommie::Value::List& modelled = cell(states_.columns.published + type).list();
-      if (!std::ranges::equal(real.published[type], modelled, same)) return false;
+    for (std::uint32_t type = 0; type < real.published.size(); ++type) {
+      std::set<std::pair<mommie::Value, mommie::Value>> modelled;
+      for (const mommie::Value& statement : cell(states_.columns.published + type).list()) {
+        modelled.emplace(
+            on_node(*model_.program, {mommie::TypeKind::Record, type}, statement.list()[0]),
+            statement.list()[1]);
+      }
+      if (real.published[type] != modelled) return false;
     }
     return true;
+  }
+
+  std::set<mommie::Value> calls_on_node(const mommie::Signature& port,
+                                        const mommie::Value& calls) const {
+    std::set<mommie::Value> all;
+    for (const mommie::Value& call : calls.list()) {
+      mommie::Value::List arguments = call.list();
+      for (std::size_t i = 0; i < arguments.size(); ++i)
+        arguments[i] = on_node(*model_.program, port.parameters[i].type, arguments[i]);
+      all.emplace(std::move(arguments));
+    }
+    return all;
   }
 
   const mommie::check::Instance& model_;
