@@ -311,7 +311,7 @@ class Interpreter final : public parley::Role {
     count_quorums(planned);  // For the names that the body has of their members.
     evaluator_.take_undefined();
     EngineDeeds deeds{*planned_, number_, evaluator_, actions};
-    const std::uint64_t compared = reassigned_variables(*planned.transition);
+    const std::uint64_t compared = reassigned_in(transition);
     std::vector<std::pair<std::uint32_t, Value>> before;
     for (std::uint32_t i = 0; compared != 0 && i < variables_.size(); ++i) {
       if ((compared & variable_bit(i)) != 0) before.emplace_back(i, variables_[i]);
@@ -445,6 +445,15 @@ class Interpreter final : public parley::Role {
     });
   }
 
+  std::uint64_t reassigned_in(std::uint16_t number) {
+    const Transition& transition = *plan_.transitions[number].transition;
+    if (transition.trigger != TriggerForm::Condition) return 0;
+    reassigned_.resize(plan_.transitions.size());
+    if (!reassigned_[number]) reassigned_[number] = reassigned_variables(transition);
+    return *reassigned_[number];
+  }
+
+  std::vector<std::optional<std::uint64_t>> reassigned_;  ///< By transition, once it has fired.
   std::shared_ptr<const PlannedProgram> planned_;
   std::shared_ptr<const Constants> constants_;
   std::uint32_t number_;
