@@ -9,6 +9,15 @@
 #include "apps/lab/world/workload.h"
 
 namespace parley {
+namespace {
+
+const char* why_no_refinement(const Simulator& simulator, const RunReport& run) {
+  if (!simulator.options().refinement) return "disabled by --no-refinement";
+  return run.byzantine.empty() ? "no backend reported an event of the ADO model"
+                               : "Byzantine members report no events of the ADO model";
+}
+
+}  // namespace
 
 std::string why_safety_is_off(const SimulateOptions& options, const Plan& plan) {
   if (!options.invariants) return "disabled by --no-invariants";
@@ -53,10 +62,7 @@ std::vector<CheckTally> built_in_checks(const Simulator& simulator, const Plan& 
     }
   }
   if (!deployment.objects.empty()) {
-    add("ado_refinement", covered.backend_events, "event",
-        !simulator.options().refinement ? "disabled by --no-refinement"
-        : run.byzantine.empty()         ? "no backend reported an event of the ADO model"
-                                        : "Byzantine members report no events of the ADO model");
+    add("ado_refinement", covered.backend_events, "event", why_no_refinement(simulator, run));
   }
   if (!deployment.dapps.empty() && !covered.applies_changes) {
     const auto ended = run.notes.find(dapp::notes::ended.name);
