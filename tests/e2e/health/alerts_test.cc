@@ -107,7 +107,9 @@ TEST_F(AlertsTest, OneFailedMember) {
   cluster.start_all();
   await_agreed_clocks(cluster);
   cluster.kill_hard("r3");
-  ASSERT_TRUE(cluster.members_become({"r1", "r2"}));
+  // A slow start may have changed the order of the chain.
+  const std::vector<std::string> rest{"r1", "r2"};
+  ASSERT_TRUE(eventually([&] { return std::ranges::is_permutation(cluster.members(), rest); }));
   for (const std::string node : {"r1", "r2"}) {
     ASSERT_TRUE(eventually([&] { return cluster.of_kv(node, "parley_members_available") == 2; }));
     ASSERT_TRUE(cluster.is_ready(node));
