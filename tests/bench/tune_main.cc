@@ -9,6 +9,7 @@
 #include <nlohmann/json.hpp>
 #include <thread>
 
+#include "tests/bench/median.h"
 #include "tests/bench/pbft_cluster.h"
 #include "tests/support/directories.h"
 
@@ -19,14 +20,14 @@ namespace fs = std::filesystem;
 using nlohmann::json;
 
 constexpr const char* usage =
-    "usage: bench_tune [--seconds S] [--vary ASPECTS] [--only search|loopback] [--build FOLDER]\n";
+    "usage: bench_tune [--seconds S] [--rounds N] [--vary ASPECTS] [--only search|loopback]\n"
+    "                  [--build FOLDER]\n";
 constexpr double gap_max = 0.10;
-constexpr std::size_t loopback_clients = 64;
-constexpr std::size_t loopback_pipeline = 16;
-constexpr int loopback_rounds = 3;
+constexpr double error_max = 0.30;
 
 struct Options {
   Seconds duration{1};
+  int rounds = 3;
   std::string vary = "non_repudiation,dissemination,references,batch,compress";
   std::string only{};
   fs::path build = build_root();
@@ -104,90 +105,84 @@ bool compare_searches(const Options& options, const fs::path& data) {
 }
 
 struct Row {
-  std::string name;
-  fs::path rules;
+  const char* rules;  ///< A file in tests/bench/deployments.
+  std::size_t clients = 64;
+  std::size_t pipeline = 16;
   std::vector<double> rates{};
-  double measured = 0;
-  double predicted = 0;
+  std::vector<double> cpu_us{};
+  std::vector<double> sync_us{};
+
+  fs::path file() const {
+    return fmt::format("{}/tests/bench/deployments/{}.toml", source_root(), rules);
+  }
 };
 
-/// Adds one rate to the row, and the time of the syncs to `disk`. Returns what went wrong.
-std::optional<std::string> measure(const Options& options, const fs::path& data, Row& row,
-                                   Totals& disk) {
-  PbftCluster cluster{options.build, row.rules, data / "cluster"};
+/// Adds one round to the row. Returns what went wrong.
+std::optional<std::string> measure(const Options& options, const fs::path& data, Row& row) {
+  PbftCluster cluster{options.build, row.file(), data / "cluster"};
   if (std::optional<std::string> failure = cluster.start()) return failure;
-  const Measured load = run_load(cluster.target(), {.clients = loopback_clients,
-                                                    .pipeline = loopback_pipeline,
-                                                    .warm_up = options.duration / 4,
-                                                    .duration = options.duration});
+  Workload workload{.clients = row.clients,
+                    .pipeline = row.pipeline,
+                    .warm_up = Seconds{0},
+                    .duration = options.duration / 4};
+  run_load(cluster.target(), workload);
+  workload.duration = options.duration;
+  const Totals before = cluster.totals();
+  const Measured load = run_load(cluster.target(), workload);
   if (load.done == 0 || !load.error.empty()) return "no put succeeded: " + load.error + '\n';
+  const Totals after = cluster.totals();
   row.rates.push_back(load.rate());
-  const Totals totals = cluster.totals();
-  disk.syncs += totals.syncs;
-  disk.sync_seconds += totals.sync_seconds;
+  row.cpu_us.push_back(1e6 * (after.processor - before.processor) / static_cast<double>(load.done));
+  row.sync_us.push_back(1e6 * (after.sync_seconds - before.sync_seconds) /
+                        std::max(after.syncs - before.syncs, 1.0));
   return std::nullopt;
 }
 
-void print_ranking(const std::vector<Row>& rows) {
-  constexpr const char* format = "{:<18} {:>10} {:>10} {:>8} {:>15} {:>14} {:>9}\n";
-  fmt::print(format, "deployment", "predicted", "measured", "error %", "predicted rank",
-             "measured rank", "spread %");
-  double errors = 0;
-  int agreeing = 0;
-  int pairs = 0;
-  for (const Row& row : rows) {
-    const auto rank = [&](double Row::*figure) {
-      return 1 +
-             std::ranges::count_if(rows, [&](const Row& one) { return one.*figure > row.*figure; });
-    };
-    const double error = 100 * (row.predicted / row.measured - 1);
-    errors += std::abs(error);
-    fmt::print(format, row.name, std::lround(row.predicted), std::lround(row.measured),
-               fmt::format("{:+.0f}", error), rank(&Row::predicted), rank(&Row::measured),
-               std::lround(100 * (row.rates.back() - row.rates.front()) / row.measured));
-    for (const Row* other = rows.data(); other != &row; ++other, ++pairs) {
-      if ((other->predicted > row.predicted) == (other->measured > row.measured)) ++agreeing;
-    }
-  }
-  fmt::print("\nMean error: {:.0f}%. Pairs in the right order: {} of {}.\n",
-             errors / static_cast<double>(rows.size()), agreeing, pairs);
+/// The command measures its own costs. Of the real runs it learns only the time of a sync.
+json predict(const Options& options, const fs::path& data, const Row& row) {
+  std::ofstream{data / "loopback.toml"} << fmt::format(
+      "delay = '10us'\nbandwidth = '40Gbit'\n[[machine]]\nnodes = '*'\ncores = {}\nsync = "
+      "'{:.0f}us'\n",
+      std::max(std::thread::hardware_concurrency(), 1U), median(row.sync_us));
+  const PbftCluster files{options.build, row.file(), data / "cluster"};
+  return tune(
+      options,
+      fmt::format(
+          R"("{}" --predict --network "{}/loopback.toml" --clients {} --pipeline {} --value-size {})",
+          files.file(), data.string(), row.clients, row.pipeline, value_size));
 }
 
 bool compare_with_processes(const Options& options, const fs::path& data) {
-  std::vector<Row> rows;
-  for (const std::string name :
-       {"01_baseline", "04_digests", "05_rsa", "06_ecdsa", "11_batch_signatures"}) {
-    rows.push_back(
-        {name.substr(3), fmt::format("{}/tests/bench/deployments/{}.toml", source_root(), name)});
-  }
-  Totals disk;
-  for (int round = 0; round < loopback_rounds; ++round) {
+  std::vector<Row> rows{{"01_baseline", 1, 1}, {"05_rsa", 1, 1},       {"01_baseline", 64, 1},
+                        {"01_baseline"},       {"04_digests"},         {"05_rsa"},
+                        {"06_ecdsa"},          {"11_batch_signatures"}};
+  for (int round = 0; round < options.rounds; ++round) {
     for (Row& row : rows) {
-      const std::optional<std::string> failure = measure(options, data, row, disk);
-      if (failure) fmt::print("FAILED: {}: {}", row.name, *failure);
+      const std::optional<std::string> failure = measure(options, data, row);
+      if (failure) fmt::print("FAILED: {}: {}", row.rules, *failure);
       if (failure) return false;
     }
   }
-  const long sync_us = std::lround(1e6 * disk.sync_seconds / std::max(disk.syncs, 1.0));
-  const unsigned cores = std::max(std::thread::hardware_concurrency(), 1U);
-  std::ofstream{data / "loopback.toml"} << fmt::format(
-      "delay = '10us'\nbandwidth = '40Gbit'\n[[machine]]\nnodes = '*'\ncores = {}\nsync = '{}us'\n",
-      cores, sync_us);
-  for (Row& row : rows) {
-    std::ranges::sort(row.rates);
-    row.measured = row.rates[row.rates.size() / 2];
-    const PbftCluster files{options.build, row.rules, data / "cluster"};
-    const json report =
-        tune(options, fmt::format(R"("{0}" --predict --network "{1}/loopback.toml" --clients {2})"
-                                  R"( --pipeline {3} --value-size {4} --{5} "{1}/costs.toml")",
-                                  files.file(), data.string(), loopback_clients, loopback_pipeline,
-                                  value_size, &row == rows.data() ? "save-costs" : "costs"));
+  fmt::print(
+      "Puts per second on loopback, and the CPU time of all nodes per put\n\n"
+      "deployment         clients  predicted  measured  error %  spread %  predicted us  measured "
+      "us  sync us\n");
+  std::size_t close = 0;
+  for (const Row& row : rows) {
+    const json report = predict(options, data, row);
     if (report.is_null()) return false;
-    row.predicted = report["as_written"]["throughput"];
+    const double predicted = report["as_written"]["throughput"];
+    const double measured = median(row.rates);
+    const double error = predicted / measured - 1;
+    if (std::abs(error) <= error_max) ++close;
+    const auto [least, most] = std::ranges::minmax(row.rates);
+    fmt::print("{:<18} {:>7} {:>10.0f} {:>9.0f} {:>+8.0f} {:>9.0f} {:>13.1f} {:>12.1f} {:>8.0f}\n",
+               std::string_view{row.rules}.substr(3),
+               fmt::format("{}x{}", row.clients, row.pipeline), predicted, measured, 100 * error,
+               100 * (most - least) / measured, report["as_written"]["cpu_us"].get<double>(),
+               median(row.cpu_us), median(row.sync_us));
   }
-  fmt::print("Puts per second on loopback: {} clients, {} pipelined, {} cores, {} us per sync\n\n",
-             loopback_clients, loopback_pipeline, cores, sync_us);
-  print_ranking(rows);
+  fmt::print("\n{} of {} predictions are within {:.0f}%.\n", close, rows.size(), 100 * error_max);
   return true;
 }
 
@@ -198,6 +193,8 @@ std::optional<Options> read_options(const std::vector<std::string>& words) {
     const std::string& value = words[i + 1];
     if (words[i] == "--seconds") {
       options.duration = Seconds{std::strtod(value.c_str(), nullptr)};
+    } else if (words[i] == "--rounds") {
+      options.rounds = static_cast<int>(std::strtol(value.c_str(), nullptr, 10));
     } else if (words[i] == "--vary") {
       options.vary = value;
     } else if (words[i] == "--only" && (value == "search" || value == "loopback")) {
@@ -208,7 +205,8 @@ std::optional<Options> read_options(const std::vector<std::string>& words) {
       return std::nullopt;
     }
   }
-  return options.duration > Seconds{0} ? std::optional{options} : std::nullopt;
+  return options.duration > Seconds{0} && options.rounds > 0 ? std::optional{options}
+                                                             : std::nullopt;
 }
 
 int run(const Options& options) {

@@ -28,6 +28,11 @@ struct HostCosts {
   std::int64_t compress_kib = 0;
   std::int64_t expand = 0;
   std::int64_t expand_kib = 0;
+  /// Mechanisms and protocols are timed at their best, with warm caches and without page faults.
+  /// A running node takes this share of that time.
+  std::int64_t slowdown_percent = 100;
+
+  Duration in_node(Duration best) const { return best * slowdown_percent / 100; }
 };
 
 struct MechanismCosts {

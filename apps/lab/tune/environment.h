@@ -47,8 +47,10 @@ struct Load {
   std::size_t clients = 1;
   std::size_t commands = 1;    ///< In each operation. Throughput, bytes and CPU time count these.
   std::size_t operations = 1;  ///< How many are measured, after a warm-up.
-  /// The operation with this number. Any thread may call it.
-  std::function<Operation(PrincipalId node, std::size_t number)> operation;
+  /// So many operations share a call if they arrive together, as they do at the Redis port.
+  std::size_t combined_max = 1;
+  /// The call for `count` operations, beginning with this number. Any thread may call it.
+  std::function<Operation(PrincipalId node, std::size_t number, std::size_t count)> operation;
 };
 
 }  // namespace parley::tune

@@ -195,7 +195,7 @@ Duration TimedNode::check(Received& frame) {
   const Duration began = read_clock();
   if (!frame.job->run(scratch_)) frame.job.reset();
   frame.check_took = read_clock() - began;
-  return std::exchange(around_.cryptography, {});
+  return around_.host.in_node(std::exchange(around_.cryptography, {}));
 }
 
 void TimedNode::hand_on(PrincipalId from) {
@@ -218,7 +218,8 @@ void TimedNode::step(const NodeInput& input, Duration took_before) {
   const Duration took = read_clock() - began + took_before;
   const WorkAmounts work = work_of(input);
   if (around_.clock) around_.samples.push_back({work, took});
-  spent_ += around_.protocol.of(work) + std::exchange(around_.cryptography, {});
+  spent_ +=
+      around_.host.in_node(around_.protocol.of(work) + std::exchange(around_.cryptography, {}));
   for (std::size_t i = 0; compresses_ && i < output_.sends.size(); ++i) {
     scratch_.clear();
     append_frame(scratch_, output_.sends[i].frame);

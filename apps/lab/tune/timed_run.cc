@@ -61,6 +61,7 @@ class TimedRun {
     Duration started{};
     std::size_t round = 0;  ///< How many operations its client has completed.
   };
+  using Calls = std::map<std::uint64_t, std::vector<Open>>;
 
   void boot() {
     for (std::uint32_t i = 0; i < around_.nodes.size(); ++i) {
@@ -77,16 +78,29 @@ class TimedRun {
   }
 
   void start(const Open& open) {
-    const PrincipalId node = load_.entrances[open.entrance].node;
-    Load::Operation operation = load_.operation(node, ++started_);
-    open_.emplace(started_, open);
-    around_.nodes[node.value]->serve_client();
+    std::vector<Open>& arrived = arrived_[open.entrance];
+    arrived.push_back(open);
+    around_.nodes[load_.entrances[open.entrance].node.value]->serve_client();
+    if (arrived.size() >= load_.combined_max) return submit(arrived);
+    if (arrived.size() == 1) hardware_.after({}, [this, &arrived] { submit(arrived); });
+  }
+
+  void submit(std::vector<Open>& arrived) {
+    if (arrived.empty()) return;
+    const PrincipalId node = load_.entrances[arrived.front().entrance].node;
+    Load::Operation operation = load_.operation(node, started_ + 1, arrived.size());
+    started_ += arrived.size();
+    open_.emplace(started_, std::exchange(arrived, {}));
     around_.nodes[node.value]->request(load_.instance, RequestId{started_}, operation.port,
                                        std::move(operation.value));
   }
 
-  void complete(std::map<std::uint64_t, Open>::iterator operation, bool succeeded) {
-    const Open open = open_.extract(operation).mapped();
+  void complete(Calls::iterator call, bool succeeded) {
+    const std::vector<Open> operations = std::move(open_.extract(call).mapped());
+    for (const Open& open : operations) complete(open, succeeded);
+  }
+
+  void complete(const Open& open, bool succeeded) {
     if (!succeeded) return hardware_.after(10ms, [this, open] { start(open); });
     ++completed_;
     // A client that starves must not let the others keep the warm-up going for ever.
@@ -108,13 +122,13 @@ class TimedRun {
   void on_released(PrincipalId node, const NodeOutput& output) {
     for (const NodeOutput::Replied& reply : output.replies) {
       const auto open = open_.find(reply.request.value);
-      if (open == open_.end() || load_.entrances[open->second.entrance].until) continue;
+      if (open == open_.end() || load_.entrances[open->second.front().entrance].until) continue;
       const std::optional<CallResult> result = decode_result(reply.value);
       complete(open, result && result->kind == CallResultKind::Ok);
     }
     for (const NodeOutput::Told& told : output.outputs) {
       const auto oldest = std::ranges::find_if(open_, [&](const auto& open) {
-        const Load::Entrance& entrance = load_.entrances[open.second.entrance];
+        const Load::Entrance& entrance = load_.entrances[open.second.front().entrance];
         return entrance.node == node && entrance.until == told.port;
       });
       if (told.instance == load_.instance && oldest != open_.end()) complete(oldest, true);
@@ -156,7 +170,8 @@ class TimedRun {
   Hardware hardware_;
   Surroundings around_;
   std::size_t warming_clients_;
-  std::map<std::uint64_t, Open> open_;  ///< By request.
+  Calls arrived_;  ///< By entrance, until they are submitted.
+  Calls open_;     ///< By request.
   std::uint64_t started_ = 0;
   std::size_t completed_ = 0;
   std::vector<Duration> latencies_;

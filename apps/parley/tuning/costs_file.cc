@@ -11,11 +11,19 @@ namespace {
 
 using CostKeys = std::vector<std::pair<std::string, std::int64_t*>>;
 
+/// Files of release 0.2.0 lack this key.
+constexpr const char* slowdown_key = "slowdown_percent";
+
 CostKeys keys_of(HostCosts& costs) {
-  return {{"wake_ns", &costs.wake},         {"socket_kib_ns", &costs.socket_kib},
-          {"write_ns", &costs.write},       {"write_kib_ns", &costs.write_kib},
-          {"compress_ns", &costs.compress}, {"compress_kib_ns", &costs.compress_kib},
-          {"expand_ns", &costs.expand},     {"expand_kib_ns", &costs.expand_kib}};
+  return {{"wake_ns", &costs.wake},
+          {"socket_kib_ns", &costs.socket_kib},
+          {"write_ns", &costs.write},
+          {"write_kib_ns", &costs.write_kib},
+          {"compress_ns", &costs.compress},
+          {"compress_kib_ns", &costs.compress_kib},
+          {"expand_ns", &costs.expand},
+          {"expand_kib_ns", &costs.expand_kib},
+          {slowdown_key, &costs.slowdown_percent}};
 }
 
 CostKeys keys_of(MechanismCosts& costs) {
@@ -52,9 +60,9 @@ void read_table(SettingsFile& file, const TomlEntry& table, const CostKeys& keys
   for (const auto& [key, value] : keys) {
     names.push_back(key);
     const TomlEntry* entry = table.value.find(key);
-    const std::int64_t limit = key.ends_with("bytes") ? 65'536 : 1'000'000'000;
+    const std::int64_t limit = key.ends_with("_ns") ? 1'000'000'000 : 65'536;
     if (entry == nullptr) {
-      file.report(table.key_span, fmt::format("missing key '{}'", key));
+      if (key != slowdown_key) file.report(table.key_span, fmt::format("missing key '{}'", key));
     } else if (entry->value.kind != TomlValue::Kind::Integer || entry->value.integer < 0 ||
                entry->value.integer > limit) {
       file.report(*entry, fmt::format("an integer from 0 to {}", limit));

@@ -24,6 +24,8 @@ namespace {
 constexpr std::size_t small_size = 128;
 constexpr std::int64_t large_kib = 16;
 constexpr std::size_t large_size = small_size + large_kib * 1'024;
+/// Fitted to the CPU time of real pbft nodes. `./dev bench tune --only loopback` checks it.
+constexpr std::int64_t calibrated_slowdown_percent = 180;
 
 struct OwnedSocket {
   explicit OwnedSocket(int opened = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) : fd(opened) {
@@ -146,7 +148,8 @@ Result<HostCosts> time_host() {
                    .compress = compress_small,
                    .compress_kib = per_kib(compress_small, compress_large),
                    .expand = expand_small,
-                   .expand_kib = per_kib(expand_small, expand_large)};
+                   .expand_kib = per_kib(expand_small, expand_large),
+                   .slowdown_percent = calibrated_slowdown_percent};
 }
 
 }  // namespace parley::tune

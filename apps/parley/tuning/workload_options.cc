@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "apps/kv/call_batcher.h"
 #include "apps/lab/example_methods.h"
 #include "apps/lab/explorer/explored_program.h"
 #include "apps/parley/tuning/network_file.h"
@@ -47,14 +48,14 @@ struct OperationWords {
   }
 };
 
-/// The Redis port joins the commands of a pipeline into one method.
+/// The Redis port joins the commands that arrive together into one method.
 Bytes method_of(const Object& object, const OperationWords& words, std::size_t number,
-                std::size_t pipeline) {
-  if (pipeline == 1) return object.parse_method(words(number)).value_or(Bytes{});
-  std::vector<Command> commands(pipeline);
+                std::size_t count) {
+  if (count == 1) return object.parse_method(words(number)).value_or(Bytes{});
+  std::vector<Command> commands(count);
   std::vector<const resp::Words*> all;
   for (Command& command : commands) {
-    const Bytes one = method_of(object, words, number * pipeline + all.size(), 1);
+    const Bytes one = method_of(object, words, number + all.size(), 1);
     command = decode_command(one).value_or(Command{});
     all.push_back(&command.words);
   }
@@ -100,9 +101,11 @@ Status load_object(const TuneRequest& request, const Tables& tables, OperationWo
     words.templates = {"set key{n} {value}"};
   if (words.templates.empty()) words.templates = examples_of(*object).writes;
   if (words.templates.empty()) return bad_option("--method: the object has no example; give one");
+  std::size_t operation_bytes = 1;
   for (std::size_t i = 0; i < words.templates.size(); ++i) {
     const std::optional<Bytes> method = object->parse_method(words(i));
-    if (method && (method->size() + 16) * load.commands <= call_method_size_max) continue;
+    if (method) operation_bytes = std::max(operation_bytes, (method->size() + 16) * load.commands);
+    if (method && operation_bytes <= call_method_size_max) continue;
     return bad_option(fmt::format("--method: expected a method of '{}' below 1 MiB, found '{}'",
                                   entry.object.name, words.templates[i]));
   }
@@ -110,9 +113,16 @@ Status load_object(const TuneRequest& request, const Tables& tables, OperationWo
       request, tables.deployment, entry.clients.empty() ? entry.membership.members : entry.clients);
   if (!nodes) return nodes.error();
   nodes->for_each([&](PrincipalId node) { load.entrances.push_back({node}); });
-  load.operation = [object, words, pipeline = load.commands](PrincipalId /*node*/,
-                                                             std::size_t number) {
-    const Call call{.timeout = 20s, .method = method_of(*object, words, number, pipeline)};
+  if (tables.instance(load.instance)->name == resp_of(tables.deployment).object &&
+      resp::DataCommands{*object}.has_batch() &&
+      (tables.backend_guarantees(entry) & PARLEY_GUARANTEE_PARTITIONS) == 0) {
+    load.combined_max = std::min(resp::CallBatcher::commands_max / load.commands,
+                                 resp::CallBatcher::bytes_max / operation_bytes);
+  }
+  load.operation = [object, words, pipeline = load.commands](
+                       PrincipalId /*node*/, std::size_t number, std::size_t count) {
+    const Call call{.timeout = 20s,
+                    .method = method_of(*object, words, number * pipeline, count * pipeline)};
     return Load::Operation{port_call, SharedBytes{encode_call(call)}};
   };
   return {};
@@ -152,7 +162,7 @@ Status load_program(const TuneRequest& request, const Tables& tables, const Oper
   const Result<PrincipalSet> nodes = choose_nodes(request, tables.deployment, able);
   if (!nodes) return nodes.error();
   nodes->for_each([&](PrincipalId node) { load.entrances.push_back({node, ends[node]}); });
-  load.operation = [program, words](PrincipalId node, std::size_t number) {
+  load.operation = [program, words](PrincipalId node, std::size_t number, std::size_t /*count*/) {
     Diagnostics faults;
     // An input that {n} has put out of range is refused by the program, and the run stalls.
     const auto input =
