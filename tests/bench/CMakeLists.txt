@@ -68,8 +68,6 @@ foreach(program bench_hierarchy bench_experiments)
   target_link_libraries(${program} PRIVATE parley_experiments topology_token_ring_objects fmt::fmt
     PkgConfig::jemalloc Threads::Threads)
 endforeach()
-# It reports virtual time, and the simulations run in libraries.
-parley_set_optimization(bench_experiments ${PARLEY_UNOPTIMIZED})
 
 # In random schedules, the programs of apps/examples/*/*.pf: compiled, several times as many in an hour.
 add_executable(bench_storms EXCLUDE_FROM_ALL storms_main.cc)
