@@ -44,7 +44,7 @@ check_exempt_list() {
 # tidy_units FILE...: prints one line per translation unit, with its main file first.
 # clang-tidy spends most of its time in library headers, so files share the units that they
 # have in the unity build. A file that defines main() or a plugin descriptor is on its own,
-# and so is directories.cc, which has its own compiler flags.
+# and so are directories.cc and slow_sync.cc, which have their own compiler flags.
 tidy_units() {
   local file key groups group
   mapfile -t groups < <(grep -v '^#' core/cmake/unity_groups.txt)
@@ -57,7 +57,9 @@ tidy_units() {
         break
       fi
     done
-    if [[ $file =~ (plugin|directories)\.cc$ ]] || grep -q '^int main(' "$file"; then key=$file; fi
+    if [[ $file =~ (plugin|directories|slow_sync)\.cc$ ]] || grep -q '^int main(' "$file"; then
+      key=$file
+    fi
     if [[ $file == *.cc ]]; then
       units[$key]="$file ${units[$key]:-}"
     else
