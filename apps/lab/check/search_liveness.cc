@@ -2,11 +2,46 @@
 //
 // Checks the LEADSTO properties once all states are known.
 #include <algorithm>
+#include <iterator>
 
 #include "apps/lab/check/promises.h"
 #include "apps/lab/check/search_state.h"
 
 namespace parley::mommie::check {
+namespace {
+
+/// What a step changes in the state of its member.
+struct MemberChange {
+  bool variables = false;
+  bool ends_timer = false;
+  bool only_timers = false;
+};
+
+MemberChange member_change(const Program& program, const MemberStates& members, const Step& step,
+                           std::uint32_t state) {
+  const std::uint32_t* before = members.rows[step.member][state];
+  const std::uint32_t* after = members.rows[step.member][step.state];
+  MemberChange change;
+  std::vector<std::uint32_t> retimed(before, before + members.columns.count);
+  for (std::uint32_t number = 0; number < program.roles.size(); ++number) {
+    const Role& role = program.roles[number];
+    const Columns::OfRole& columns = members.columns.roles[number];
+    for (std::uint32_t i = 0; i < role.variables.size(); ++i)
+      change.variables |= before[columns.variables + i] != after[columns.variables + i];
+    for (std::uint32_t timer = 0; timer < role.timer_keys.size(); ++timer) {
+      const bool has_keys = role.timer_keys[timer].has_value();
+      const std::uint32_t column = has_keys ? columns.keys + timer : columns.timers;
+      const Value& ran = members.values[before[column]];
+      const Value& runs = members.values[after[column]];
+      change.ends_timer |= has_keys ? !is_subset(ran, runs) : (ran.number() & ~runs.number()) != 0;
+      retimed[column] = after[column];
+    }
+  }
+  change.only_timers = std::equal(retimed.begin(), retimed.end(), after);
+  return change;
+}
+
+}  // namespace
 
 /// The states that the steps of condition transitions lead to. A step that changes nothing counts
 /// only if its transition has another outcome, because a node may then never take that one.
@@ -60,6 +95,32 @@ std::vector<std::uint32_t> Search::states_in_cycles() {
   return found;
 }
 
+/// The states whose only required steps are those of condition transitions that change nothing but
+/// timers. A node may omit them: such a transition waits for a variable to change, and the end of
+/// its timer does not wake it. That cannot happen if a variable changes whenever a timer ends.
+std::vector<std::uint32_t> Search::states_with_idle_conditions() {
+  std::vector<std::uint32_t> found;
+  if (!has_trigger(*instance_.program, TriggerForm::Condition)) return found;
+  bool can_miss_timer = false;
+  for (std::uint32_t number = 0; number < states_.size(); ++number) {
+    if (!beyond_.empty() && beyond_[number]) continue;
+    std::size_t required = 0;
+    std::size_t optional = 0;
+    const std::uint32_t* state = states_[number];
+    steps_.for_each(state, [&](StepNumber one) {
+      const Step& step = steps_[one];
+      if (step.is_crash) return;
+      const MemberChange change =
+          member_change(*instance_.program, members_, step, state[step.member]);
+      can_miss_timer |= change.ends_timer && !change.variables;
+      if (step.is_fair) ++(step.may_repeat && change.only_timers ? optional : required);
+    });
+    if (required == 0 && optional > 0) found.push_back(number);
+  }
+  if (!can_miss_timer) found.clear();
+  return found;
+}
+
 /// Whether a timer of a correct member is running, and has used up the timeouts that the TEST
 /// allows.
 bool Search::has_exhausted_timer(std::uint32_t number) const {
@@ -103,13 +164,14 @@ void Search::judge_promises() {
     (has_exhausted_timer(state) ? cuts : ends).push_back(state);
   const StateGraph graph{states_, ends, cuts, for_each_next};
   Promises promises{instance_, members_, claims_, graph};
-  const std::vector<std::uint32_t> cycles = states_in_cycles();
+  std::vector<std::uint32_t> stalls = states_in_cycles();
+  std::ranges::copy(states_with_idle_conditions(), std::back_inserter(stalls));
   const bool has_all_ways = orbits_.trivial() && report_.reduced == 0;
   for (const Property& property : instance_.properties) {
     if (property.kind != PropertyKind::LeadsTo || blame_) continue;
-    const Promises::Verdict in_cycles = promises.judge_at(property, cycles, has_all_ways);
-    needs_all_ways_ |= in_cycles == Promises::Verdict::Unclear;
-    if (in_cycles == Promises::Verdict::Broken) report_.pending_in_cycle.push_back(&property);
+    const Promises::Verdict at_stalls = promises.judge_at(property, stalls, has_all_ways);
+    needs_all_ways_ |= at_stalls == Promises::Verdict::Unclear;
+    if (at_stalls == Promises::Verdict::Broken) report_.pending_in_cycle.push_back(&property);
     switch (promises.judge(property, has_all_ways)) {
       case Promises::Verdict::Kept:
         break;

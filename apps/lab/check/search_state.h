@@ -87,6 +87,7 @@ class Search {
   void judge_promises();
   std::vector<std::uint32_t> repeatable_successors(std::uint32_t number);
   std::vector<std::uint32_t> states_in_cycles();
+  std::vector<std::uint32_t> states_with_idle_conditions();
   bool has_exhausted_timer(std::uint32_t number) const;
   void count();
 

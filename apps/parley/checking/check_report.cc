@@ -383,8 +383,9 @@ std::string limit_text(const CheckReport& report) {
         excerpt_of(report.source, found.range_too_large),
         line_text(report.source, found.range_too_large));
   }
-  return fmt::format("limit reached ({}) with {} states unexplored",
-                     fmt::join(found.limits_hit, ", "), found.frontier);
+  // The successors that the search has not stored yet are not counted, so 0 would mislead.
+  return fmt::format("limit reached ({})", fmt::join(found.limits_hit, ", ")) +
+         (found.frontier == 0 ? "" : fmt::format(" with {} states unexplored", found.frontier));
 }
 
 /// Every counterexample of an .ado TEST, and then its verdict.
@@ -468,7 +469,8 @@ std::string as_text(const CheckReport& report, bool counts) {
   }
   for (const mommie::Property* property : found.pending_in_cycle) {
     text += fmt::format(
-        "undecided: {} is still pending while condition transitions can fire for ever\n",
+        "undecided: {} is still pending while condition transitions can fire for ever, or would "
+        "start a timer again although no variable has changed\n",
         property->name);
   }
   if (!found.pending_in_cycle.empty()) return text;

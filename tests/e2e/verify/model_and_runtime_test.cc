@@ -58,6 +58,19 @@ constexpr EdgeCase edge_cases[] = {
     {R"(TIMER t; WHEN INPUT go() @@{ START t AFTER 1 ms; @@}
         WHEN TIMEOUT t WHERE x < 3 @@{ x <- x + 1; START t AFTER 1 ms; @@} })",
      "TIMEOUT t <= 2;", 3, 0, "the limit of a TIMEOUT"},
+    {R"(TIMER t, u; WHEN INPUT go() WHERE x == 0 @@{ x <- 1; START u AFTER 1 ms; @@}
+        TRANSITION Arm WHERE x == 1 @@{ x <- 1; START t AFTER 9 ms; @@}
+        WHEN TIMEOUT u @@{ STOP t; @@} WHEN TIMEOUT t @@{ x <- 3; @@} })",
+     "TIMEOUT t <= 1; TIMEOUT u <= 1;", 3, 1, "would start a timer again"},
+    {R"(TIMER t[Nat]; WHEN INPUT go() WHERE x == 0 @@{ x <- 1; @@}
+        TRANSITION Arm WHERE x == 1 @@{ x <- 1; START t[0] AFTER 1 ms; @@}
+        WHEN TIMEOUT t[k]
+        @@{ IF KNOWN [ME, ME, NOONE] Pong { x <- 3; } PUBLISH [ME, ME, NOONE] Pong(); @@} })",
+     "TIMEOUT t <= 2;", 3, 1, "would start a timer again"},
+    {R"(TIMER t; WHEN INPUT go() WHERE x == 0 @@{ x <- 1; @@}
+        TRANSITION Arm WHERE x IN 1 .. 2 @@{ x <- x; START t AFTER 1 ms; @@}
+        WHEN TIMEOUT t @@{ x <- x + 1; @@} })",
+     "TIMEOUT t <= 2;", 0, 0, "holds"},
     {"WHEN INPUT go() @@{ x <- 3; @@} WHEN [p: N == 1, ME, NOONE] Ping @@{ x <- 3; @@} }",
      "BYZANTINE <= 1;", 0, 0, "name only the TEST's principals"},
 };
