@@ -2,6 +2,7 @@
 #include "apps/prover/counterexample.h"
 
 #include <algorithm>
+#include <iterator>
 
 #include "apps/lang/mommie/words.h"
 #include "apps/text/comma_separated.h"
@@ -90,6 +91,11 @@ class ModelPrinter {
       };
       return '{' + comma_separated(members(value, print)) + '}';
     }
+    if (type.kind == TypeKind::Seq) {
+      const std::string empty = ask(encoding_.universe.blank(type).term);
+      const std::string own = ask(value.term);
+      return own == empty ? "<<>>" : scalar_text(type, own);
+    }
     if (value.term) return scalar_text(type, ask(value.term));
     if (type.kind == TypeKind::Record) {
       const Record& record = encoding_.program.records[type.index];
@@ -148,6 +154,26 @@ class ModelPrinter {
   std::map<std::string, std::size_t> invented_;
 };
 
+/// Adds the statements that a lemma relates to the variables that the goal reads. They often hold
+/// the reason why the state is unreachable, such as two votes of one node.
+void add_related_statements(const TransitionSystem& system, std::set<std::string>& symbols) {
+  std::set<std::string> variables;
+  std::set<std::string> statements;
+  for (const auto& [id, value] : system.encoding.before) {
+    if (id.kind != CellKind::Variable && id.kind != CellKind::Published) continue;
+    std::set<std::string>& names = id.kind == CellKind::Variable ? variables : statements;
+    for_each_term(value, [&](const Term& term) { add_symbols(term, names); });
+  }
+  std::erase_if(variables, [&](const std::string& name) { return !symbols.contains(name); });
+  for (const auto& [property, premise] : system.premises()) {
+    std::set<std::string> names;
+    add_symbols(premise, names);
+    const auto is_shown = [&](const std::string& name) { return variables.contains(name); };
+    if (std::ranges::any_of(names, is_shown))
+      std::ranges::set_intersection(names, statements, std::inserter(symbols, symbols.end()));
+  }
+}
+
 /// The values of a model with few statements and small numbers, if the solver finds one.
 std::vector<std::string> simplest_values(Query query, const ModelPrinter& printer, Solver& solver,
                                          const Effort& effort) {
@@ -188,6 +214,7 @@ std::optional<Counterexample> find_counterexample(TransitionSystem& system, cons
   query.add_relevant(encoding.counting.axioms());
   std::set<std::string> symbols = query.symbols();
   if (goal.property != nowhere) add_symbols(system.premise(goal.property), symbols);
+  if (goal.step != initial_step) add_related_statements(system, symbols);
   query.add(system.assumptions);
   if (goal.step != initial_step) query.add(premises);
   query.add_relevant(encoding.counting.axioms());

@@ -28,6 +28,7 @@ class TransitionSystem {
 
   /// The property in the state before a step. It is true for a property of steps.
   const Term& premise(std::uint32_t property) const { return premises_.at(property); }
+  const std::map<std::uint32_t, Term>& premises() const { return premises_; }
   /// The formula that is satisfiable exactly if the goal fails.
   Term violation(const Goal& goal);
   Term violation(const Goal& goal, const Term& part) const;

@@ -132,6 +132,20 @@ UNDEFINED = [
      "overflows"),
 ]
 
+# A role, a claim that is not inductive, further declarations, and a pattern for the report.
+REPORTS = [
+    ("VAR Nat y = 0; WHEN [p: N == 1, ME, NOONE] Vote v @@{ y <- v.value; @@}"
+     + on_input("x <- y;"), "X(n) != 3",
+     "LEMMA Heard == FORALL n IN N : Node[n].y == 0 OR "
+     "PUBLISHED [N >= 1] Vote {{ value == Node[n].y; }};"
+     "ROLE Voter : N { ON START @@{ PUBLISH [ME, N, NOONE] Vote(1); @@} }",
+     r"PUBLISHED \[n\d\] Vote\(3\)"),
+    ("VAR Seq<Bool> q = <<>>; INPUT put(Seq<Bool> l); WHEN INPUT put(l) @@{ q <- l; @@}",
+     "Node[n].q == <<>>", "", r"before +Node\[n1\].q = <<>>"),
+    ("WHEN [p: N == 1, ME, NOONE] Vote v @@{ x <- v.value + 1; @@}", "TRUE",
+     "ASSUME CARD(FAULTY) <= 1;", "A Byzantine member can send any number"),
+]
+
 # A role, further declarations, and the code and line of the error.
 REFUSED = [
     ("VAR Seq<Nat> q = <<>>;", "", "M0223", 8),

@@ -138,6 +138,13 @@ class ProverTest(unittest.TestCase):
                 self.assertEqual(status, 1, report)
                 self.assertIn(reason, report["failures"][0]["undefined"])
 
+    def test_reports_explain_the_failure(self) -> None:
+        for role, claim, declarations, expected in cases.REPORTS:
+            with self.subTest(expected):
+                done = run(PROGRAMS / "parley", "prove", self.write(role, claim, declarations))
+                self.assertEqual(done.returncode, 1, done.stderr)
+                self.assertRegex(done.stdout, expected)
+
     def test_refusals_name_the_line(self) -> None:
         for role, declarations, code, line in cases.REFUSED:
             with self.subTest(role + declarations):

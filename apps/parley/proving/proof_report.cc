@@ -78,9 +78,11 @@ std::string goal_text(const FailedGoal& goal) {
 }
 
 std::string overflow_hint(const mommie::prover::ProofReport& report) {
-  return std::ranges::any_of(report.failures, &FailedGoal::is_overflow)
-             ? "If the numbers stay small in practice, add --assume-no-overflow.\n"
-             : "";
+  if (std::ranges::none_of(report.failures, &FailedGoal::is_overflow)) return "";
+  return report.has_byzantine
+             ? "A Byzantine member can send any number, so limit the fields with WHERE. Add\n"
+               "--assume-no-overflow only for numbers that it cannot influence.\n"
+             : "If the numbers stay small in practice, add --assume-no-overflow.\n";
 }
 
 std::string not_inductive_text(const ProofResult& result) {
