@@ -66,6 +66,7 @@ export interface NodeReport {
   revision: number;
   change: string;
   revision_refused: boolean;
+  refused_for_memory: boolean;
   instances: InstanceView[];
   plugins: LoadedPlugin[];
   load: LoadSeries;

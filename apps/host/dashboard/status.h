@@ -139,6 +139,7 @@ struct NodeReport {
   std::map<std::string, std::int64_t> certificate_seconds_left{};  ///< By "link" and "Redis".
   std::map<std::string, std::uint64_t> commands{};  ///< By name, since the node started.
   std::map<std::string, std::uint64_t> errors{};    ///< By the code of the reply.
+  bool refused_for_memory = false;  ///< A client's write got -OOM within the last minute.
 };
 
 /// From the least to the most that is known about a node.
@@ -201,7 +202,7 @@ struct Route {
 
 enum class ClusterHealth : std::uint8_t {
   Unavailable,  ///< No node answers, or an instance is available on none of those that do.
-  Degraded,     ///< A node, link, store or replica has a fault, or a member is missing.
+  Degraded,     ///< Some part has a fault or is missing, or writes are refused.
   Partial,      ///< The shown nodes are ready, but the deployment has more.
   Healthy,
 };

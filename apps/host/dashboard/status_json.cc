@@ -76,7 +76,8 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(
     NodeReport, version, config_hash, uptime_seconds, unready_because, serves_clients, clients,
     memory_resident_bytes, memory_limit_bytes, data_bytes, disk_free_bytes, disk_total_bytes,
     instances, plugins, load, events, store_damaged, writes_refused_because, revision, change,
-    revision_refused, links, backups, certificate_seconds_left, commands, errors)
+    revision_refused, links, backups, certificate_seconds_left, commands, errors,
+    refused_for_memory)
 
 void to_json(nlohmann::json& out, const NodeStatus& node) {
   out["name"] = node.name;

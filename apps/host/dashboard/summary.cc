@@ -178,6 +178,10 @@ void summarize_instance(InstanceStatus& instance, const std::vector<NodeStatus>&
   });
 }
 
+bool is_near_quota(const InstanceStatus& instance) {
+  return instance.quota_bytes > 0 && instance.quota_used_bytes > instance.quota_bytes / 10 * 9;
+}
+
 void warn_of_node(const std::string& node, const NodeReport& report,
                   std::vector<std::string>& warnings) {
   for (const auto& [use, seconds] : report.certificate_seconds_left) {
@@ -214,7 +218,7 @@ std::vector<std::string> warnings_of(const ClusterStatus& status) {
                        listed({versions.begin(), versions.end()}) + ".");
   }
   for (const InstanceStatus& instance : status.instances) {
-    if (instance.quota_bytes > 0 && instance.quota_used_bytes > instance.quota_bytes / 10 * 9) {
+    if (is_near_quota(instance)) {
       warnings.push_back("Object " + instance.name + " uses over 90 percent of its memory quota.");
     }
     if (instance.comparison.outcome == "different" || instance.comparison.outcome == "suspect") {
@@ -262,6 +266,29 @@ std::string redundancy_faults(const ClusterStatus& status) {
   for (const InstanceStatus& instance : status.instances) {
     if (instance.vacancies == 0 || is_spare_instance(instance)) continue;
     text += " Object " + instance.name + " lacks " + quantity(instance.vacancies, "member") + ".";
+  }
+  return text;
+}
+
+/// Sentences on the faults for which ready nodes turn clients or peers away.
+std::string service_faults(const ClusterStatus& status) {
+  std::vector<std::string> expired;
+  bool has_refused = false;
+  for (const NodeStatus& node : status.nodes) {
+    if (!node.answers() || !node.report) continue;
+    has_refused = has_refused || node.report->refused_for_memory;
+    const auto has_expired = [](const auto& certificate) { return certificate.second <= 0; };
+    if (std::ranges::any_of(node.report->certificate_seconds_left, has_expired))
+      expired.push_back(node.name);
+  }
+  std::string text;
+  if (!expired.empty()) text += " A certificate has expired on " + listed(expired) + ".";
+  for (const InstanceStatus& instance : status.instances) {
+    // A store stops growing just below its quota, so its size alone does not show that it is full.
+    // Nor does -OOM alone, which is also the reply to an oversized command.
+    if (!is_near_quota(instance) || is_spare_instance(instance)) continue;
+    if (has_refused || instance.quota_used_bytes >= instance.quota_bytes)
+      text += " Object " + instance.name + " refuses writes at its memory quota.";
   }
   return text;
 }
@@ -323,7 +350,7 @@ void assess_health(ClusterStatus& status) {
   if (!diverged.empty()) text += " The replicas of " + listed(diverged) + " differ.";
   const std::vector<std::string> frozen = frozen_objects(status);
   if (!frozen.empty()) text += " Frozen for an upgrade: " + listed(frozen) + ".";
-  const std::string faults = redundancy_faults(status);
+  const std::string faults = service_faults(status) + redundancy_faults(status);
   text += faults + tolerance_sentence(status);
   if (partial) {
     text += " Not checked: " + quantity(status.nodes_total - known, "other node") + ".";

@@ -26,6 +26,7 @@ struct ClientLoad {
   std::uint64_t connections = 0;
   std::uint64_t commands = 0;  ///< Since the start.
   DurationHistogram command_seconds{std::chrono::microseconds{1}};
+  std::uint64_t memory_refusals = 0;  ///< Writes that got -OOM, since the start.
 };
 
 /// What the status shows of a port. It takes longer to collect than ClientLoad.

@@ -28,6 +28,7 @@ namespace parley {
 namespace {
 
 constexpr Duration load_sample_interval = 1s;
+constexpr Duration memory_refusal_reported_for = 60s;
 /// The pause between rounds grows with the number of nodes, and so bounds the share of the time
 /// that a node spends on them.
 constexpr Duration round_pause_min = 500ms;
@@ -98,6 +99,8 @@ void NodeReporter::sample_load() {
                                      .command_seconds = clients.command_seconds,
                                      .step_seconds = driver.step_seconds,
                                      .sync_seconds = driver.commit_seconds});
+  if (std::exchange(memory_refusals_, clients.memory_refusals) < clients.memory_refusals)
+    report_refusal_until_ = SteadyClock::now() + memory_refusal_reported_for;
   sample_timer_.start_after(load_sample_interval);
 }
 
@@ -206,6 +209,8 @@ void NodeReporter::add_connections(dashboard::NodeReport& made) const {
   if (const TlsIdentity* const identity = parts_.links.tls().identity())
     made.certificate_seconds_left["link"] = identity->expiry() - now;
   if (client_port_ == nullptr) return;
+  made.refused_for_memory = SteadyClock::now() < report_refusal_until_ ||
+                            client_port_->load().memory_refusals > memory_refusals_;
   ClientUsage usage = client_port_->usage();
   if (usage.certificate_expiry)
     made.certificate_seconds_left["Redis"] = *usage.certificate_expiry - now;

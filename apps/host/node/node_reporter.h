@@ -68,6 +68,8 @@ class NodeReporter {
   revision::RevisionService* revisions_ = nullptr;
   const BackupMonitor* backup_ = nullptr;
   Time started_{};
+  std::uint64_t memory_refusals_ = 0;  ///< At the latest sample.
+  Time report_refusal_until_{};
   dashboard::LoadHistory load_;
   LoopTimer sample_timer_;
   dashboard::ReportExchange exchange_;

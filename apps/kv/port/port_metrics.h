@@ -34,6 +34,7 @@ class PortMetrics {
 
   std::uint64_t commands_total() const { return commands_total_; }
   std::uint64_t clients_total() const { return clients_total_; }
+  std::uint64_t out_of_memory_total() const { return out_of_memory_total_; }
   const DurationHistogram& call_seconds() const { return call_seconds_; }
   std::uint64_t errors_total() const;
   std::uint64_t errors(ErrorKind kind) const { return errors_.at(static_cast<std::size_t>(kind)); }

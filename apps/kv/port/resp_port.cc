@@ -145,7 +145,8 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
   }
 
   ClientLoad load() const override {
-    return {connections_.size(), metrics_.commands_total(), metrics_.call_seconds()};
+    return {connections_.size(), metrics_.commands_total(), metrics_.call_seconds(),
+            metrics_.out_of_memory_total()};
   }
 
   ClientUsage usage() const override {

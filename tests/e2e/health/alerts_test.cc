@@ -182,6 +182,8 @@ TEST_F(AlertsTest, AFullStore) {
     const std::string set = "SET key" + std::to_string(++keys) + " " + std::string(20'000, 'x');
     return cluster.redis("r1", set).starts_with("-OOM");
   }));
+  const std::string status = cluster.get("r2", "/status").body;
+  EXPECT_NE(status.find("refuses writes at its memory quota"), std::string::npos) << status;
   scrape(cluster, replicas, minutes - 1);
   expect_firing(cluster, {"ParleyMemoryQuotaExceeded", "ParleyMemoryQuotaNear"});
 }

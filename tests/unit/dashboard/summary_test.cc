@@ -86,6 +86,29 @@ TEST(SummaryTest, AFullDiskIsNotHealthy) {
   EXPECT_TRUE(summarized({full}).summary.ends_with("Out of space: the disk is full on r2."));
 }
 
+TEST(SummaryTest, AFullQuotaOrAnExpiredCertificateIsNotHealthy) {
+  struct Case {
+    std::uint64_t used_percent;
+    bool has_refused;
+    std::int64_t certificate_seconds_left;
+    std::string fault;
+  };
+  const std::string full = " Object kv refuses writes at its memory quota.";
+  for (const Case& each :
+       {Case{99, false, 1, ""}, Case{50, true, 1, ""}, Case{99, true, 1, full},
+        Case{120, false, 1, full}, Case{0, false, 0, " A certificate has expired on r2."}}) {
+    NodeStatus second =
+        answered_with({.certificate_seconds_left = {{"Redis", each.certificate_seconds_left}},
+                       .refused_for_memory = each.has_refused});
+    second.name = "r2";
+    const InstanceView view{
+        .available = true, .quota_used_bytes = each.used_percent, .quota_bytes = 100};
+    const ClusterStatus status = summarized({node("r1", NodeState::Ready, view), second});
+    EXPECT_EQ(status.summary, "2 of 2 nodes are ready." + each.fault);
+    EXPECT_EQ(status.health == ClusterHealth::Healthy, each.fault.empty()) << status.summary;
+  }
+}
+
 TEST(SummaryTest, ASecondObserverFillsTheGapsOfTheFirst) {
   ClusterStatus status = summarized({node("r1", NodeState::Ready), {.name = "r2"}});
   EXPECT_EQ(status.health, ClusterHealth::Degraded);
