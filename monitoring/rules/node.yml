@@ -327,7 +327,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "the p99 sync latency of {{ $labels.instance }} is {{ $value | humanizeDuration }}"
-          description: "A node sends nothing until its writes are durable, so a slow disk delays every request. Check the disk."
+          description: "Every write that needs this node waits for its disk. Check the disk."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleydiskslow"
 
       - alert: ParleyStepsSlow

@@ -58,16 +58,6 @@ void keep_possible_queries(Json& shipped, const std::vector<std::string>& absent
   shipped["targets"] = std::move(targets);
 }
 
-/// The shipped panel is orange from two ready nodes and green from three.
-void scale_ready_thresholds(Json& panel, const Deployment& deployment) {
-  const auto nodes =
-      std::count_if(deployment.principals.begin(), deployment.principals.end(),
-                    [](const PrincipalEntry& node) { return !node.metrics.empty(); });
-  Json& steps = panel["fieldConfig"]["defaults"]["thresholds"]["steps"];
-  steps[1]["value"] = nodes / 2 + 1;
-  steps[2]["value"] = nodes;
-}
-
 Dashboard cluster_dashboard(Json grafana, const Deployment& deployment) {
   const std::vector<std::string> absent = absent_metrics(deployment);
   Json kept = Json::array();
@@ -79,7 +69,6 @@ Dashboard cluster_dashboard(Json grafana, const Deployment& deployment) {
     }
     keep_possible_queries(shipped, absent);
     if (shipped["targets"].empty()) continue;
-    if (shipped["title"] == "Nodes ready") scale_ready_thresholds(shipped, deployment);
     if (!heading.is_null()) kept.push_back(std::exchange(heading, nullptr));
     kept.push_back(shipped);
   }

@@ -217,14 +217,14 @@ test('the Prometheus dashboards show an outage', async (context) => {
   const page = await open(context, `${url}/user/`, async (blank) => {
     while (!(await fetch(`${url}/-/ready`)).ok) await blank.waitForTimeout(100);
   });
-  await shows(page, '.stat.good', /Nodes ready3/);
+  await shows(page, '.stat.good', /Nodes not ready0 of 3/);
   cluster.spawn('redis-cli',
     ['-p', cluster.port('r1', 'resp'), '-r', '-1', '-i', '0.02', 'incr', 'n']);
   await shows(page, '.timeseries', /Commands by name.*incr [\d.]+\/s/i);
   await shows(page, '.stat.good', /Failures tolerated1/);
   cluster.signal('r3', 'SIGKILL');
   await shows(page, '.stat.warn', /Failures tolerated0/);
-  await shows(page, '.stat.warn', /Nodes ready2/);
+  await shows(page, '.stat.bad', /Nodes not ready1 of 3/);
   await shows(page, '.timeseries', /Free disk.*r2 [\d.,]+ .iBr3 –$/);
   const link = page.locator('.banner').filter({ hasText: 'r3 is not responding' }).locator('a');
   assert.equal(await link.getAttribute('href'), 'runbooks/alerts.html#parleynodedown');

@@ -84,8 +84,9 @@ TEST_F(MonitorCommandTest, AProgramsDashboardNamesTheRolesAndTransitionsOfItsSou
   const std::string file = path("out/grafana/dashboards/program-reliable_broadcast.json");
   EXPECT_THAT(contents(file), HasSubstr("\"Role Node\""));
   EXPECT_THAT(contents(file), HasSubstr("Send|Repeat|Prepare|Join|Deliver"));
-  nlohmann::json ready = json_in(path("out/grafana/dashboards/parley.json"))["panels"][0];
-  EXPECT_EQ(ready["fieldConfig"]["defaults"]["thresholds"]["steps"][2]["value"], 4);
+  // The panel of unready nodes must stay right when the cluster grows, so it has no fixed size.
+  EXPECT_EQ(json_in(path("out/grafana/dashboards/parley.json"))["panels"][0],
+            json_in(source_root() + "/monitoring/dashboards/parley.json")["panels"][0]);
   // The next run removes the dashboard of a program that is gone, and keeps the user's.
   std::ofstream{path("out/grafana/dashboards/mine.json")} << "{}";
   ASSERT_EQ(config(shipped("kv")).status, 0);
