@@ -344,7 +344,7 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }} drops {{ $value | humanize }} frames per second"
+          summary: "{{ $labels.instance }} drops {{ $value | printf `%.3g` }} frames per second"
           description: "A peer does not keep up, or frames are longer than limits.frame_size_max."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleylinkdrops"
 

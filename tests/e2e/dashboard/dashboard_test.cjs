@@ -3,6 +3,7 @@
 // The dashboard in headless Chromium, against real nodes. run.sh starts it.
 'use strict';
 const assert = require('node:assert/strict');
+const { execFileSync } = require('node:child_process');
 const fs = require('node:fs');
 const path = require('node:path');
 const { after, before, test } = require('node:test');
@@ -270,4 +271,34 @@ test('an existing Prometheus shows a cut link, a slow disk and a full quota', as
   await checkLayouts(page, 'faults');
   await page.goto(cluster.url('r1'));
   await shows(page, '#health', /Degraded.*No working link between r2 and r3/);
+});
+
+test('an old comparison hides neither a later one nor a difference', async (context) => {
+  const { folder } = await Cluster.create(context, 'kv.toml');
+  const file = path.join(__dirname, '../../../monitoring/dashboards/parley.json');
+  /** @type {{ panels: { title: string, targets?: { expr: string }[] }[] }} */
+  const { panels } = JSON.parse(fs.readFileSync(file, 'utf8'));
+  const expr = panels.find(({ title }) => title === 'Last comparison')?.targets?.[0]?.expr;
+  // In each case, the panel must show the first result.
+  const cases = [
+    [['r1', 'kv', 'partial', 5], ['r2', 'kv', 'equal', 28]],
+    [['r1', 'kv', 'different', 5], ['r1', 'jobs', 'equal', 28]],
+    [['r1', 'jobs', 'equal', 28], ['r1', 'kv', 'equal', 5]],
+  ];
+  const tests = cases.map((rows) => {
+    const results = rows.map(([node, object, outcome, value]) => {
+      const place = `job="$job",instance="${node}",object="${object}"`;
+      return { place, labels: `{${place},outcome="${outcome}"}`, value };
+    });
+    const shown = results.slice(0, 1).map(({ labels, value }) => ({ labels, value }));
+    return {
+      interval: '1m',
+      input_series: results.flatMap(({ place, labels, value }) => [
+        { series: `parley_state_comparison_age_seconds{${place}}`, values: `${value}` },
+        { series: `parley_state_comparison${labels}`, values: '1' }]),
+      promql_expr_test: [{ expr, eval_time: '0m', exp_samples: shown }],
+    };
+  });
+  fs.writeFileSync(path.join(folder, 'panel.yml'), JSON.stringify({ tests }));
+  execFileSync('promtool', ['test', 'rules', path.join(folder, 'panel.yml')]);
 });
