@@ -14,15 +14,17 @@ namespace {
 constexpr std::uint64_t stored_beyond_quota_max = std::uint64_t{256} << 10;
 
 /// Commands of the Redis port, which the object does not have.
-bool is_port_command(std::string_view name) {
+bool is_port_command(const State& state, std::string_view name) {
   constexpr std::string_view names[] = {
-      "acl",        "auth",       "client",      "cluster",      "config",      "debug",
-      "discard",    "exec",       "hello",       "info",         "monitor",     "multi",
-      "psubscribe", "psync",      "pubsub",      "punsubscribe", "quit",        "reset",
-      "role",       "save",       "sentinel",    "shutdown",     "slowlog",     "sync",
-      "unwatch",    "wait",       "waitaof",     "subscribe",    "unsubscribe", "watch",
-      "latency",    "ssubscribe", "sunsubscribe"};
-  return std::ranges::any_of(names, [&](std::string_view known) { return is_word(name, known); });
+      "acl",        "auth",  "client",    "cluster",      "config",  "debug",
+      "discard",    "exec",  "hello",     "info",         "monitor", "multi",
+      "psubscribe", "psync", "pubsub",    "punsubscribe", "quit",    "reset",
+      "role",       "save",  "sentinel",  "shutdown",     "slowlog", "sync",
+      "unwatch",    "wait",  "subscribe", "unsubscribe",  "watch"};
+  constexpr std::string_view newer_names[] = {"latency", "ssubscribe", "sunsubscribe", "waitaof"};
+  const auto is_it = [&](std::string_view known) { return is_word(name, known); };
+  return std::ranges::any_of(names, is_it) ||
+         (state.has_newer_options() && std::ranges::any_of(newer_names, is_it));
 }
 
 CommandReply not_allowed() {
@@ -177,8 +179,9 @@ CommandReply Execution::invoke(const Script& script, std::optional<Flags> flags)
 }
 
 bool Execution::knows(std::string_view name) const {
-  return find_command(name) != nullptr || is_port_command(name) || is_word(name, "ping") ||
-         is_word(name, "echo") || is_word(name, "select");
+  return known_command(call_.state.cluster_version, name) != nullptr ||
+         is_port_command(call_.state, name) || is_word(name, "ping") || is_word(name, "echo") ||
+         is_word(name, "select");
 }
 
 bool Execution::permits(Words words) {
@@ -207,8 +210,9 @@ CommandReply Execution::run(Words words) {
   const CommandSpec* const spec = known_command(call_.state.cluster_version, words[0]);
   if (spec == nullptr) {
     if (std::optional<CommandReply> reply = run_connection_command(words)) return *std::move(reply);
-    return is_port_command(words[0]) ? not_allowed()
-                                     : error("Unknown Redis command called from script");
+    return is_port_command(call_.state, words[0])
+               ? not_allowed()
+               : error("Unknown Redis command called from script");
   }
   if (!has_arity(*spec, words.size())) return wrong_word_count();
   if ((spec->flags & not_in_scripts) != 0 || spec->name.starts_with("parley."))

@@ -47,6 +47,7 @@ class Execution final : private CommandRunner {
   CommandReply run(Words words) override;
   bool knows(std::string_view name) const override;
   bool permits(Words words) override;
+  bool has_users() const override { return call_.state.cluster_version >= version_with_users; }
   std::optional<CommandReply> run_connection_command(Words words);
   CommandReply run_data_command(const CommandSpec& spec, Words words);
   void track_reads(const CommandSpec& spec, Words words);

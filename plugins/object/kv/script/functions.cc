@@ -68,8 +68,15 @@ void erase_library(Execution& execution, const std::string& name,
   execution.change_store({ChangeKind::Erase, library_key(name)});
 }
 
+/// Below cluster version 5, a leader of this release must log what one of release 0.2.0 would.
+bool acts_as_version_4(Execution& execution) {
+  return !execution.call().state.has_newer_options();
+}
+
 /// Sets `name`, or returns the error.
-std::optional<CommandReply> read_library_name(const Source& source, std::string& name) {
+std::optional<CommandReply> read_library_name(Execution& execution, const Source& source,
+                                              std::string& name) {
+  const bool is_earlier = acts_as_version_4(execution);
   if (source.shebang.empty()) return error("Missing library metadata");
   if (source.body.empty()) return error("Invalid library metadata");
   if (!is_word(source.shebang[0], "#!lua")) {
@@ -77,13 +84,15 @@ std::optional<CommandReply> read_library_name(const Source& source, std::string&
   }
   if (source.shebang.size() == 1) return error("Library name was not given");
   const std::string_view option = source.shebang.back();
-  if (source.shebang.size() > 2 && option.starts_with("name=") &&
+  if (!is_earlier && source.shebang.size() > 2 && option.starts_with("name=") &&
       source.shebang[1].starts_with("name="))
     return error("Invalid metadata value, name argument was given multiple times");
   if (source.shebang.size() > 2 || !option.starts_with("name=")) {
     return error("Invalid metadata value given: " + printable(option));
   }
   std::string_view given = option.substr(5);
+  if (is_earlier && !is_valid_name(given))
+    return error("a library's name must have 1 to 256 letters, digits or underscores");
   if (given.size() > 1 && given.front() == given.back() &&
       (given.front() == '"' || given.front() == '\''))
     given = given.substr(1, given.size() - 2);
@@ -95,13 +104,13 @@ std::optional<CommandReply> read_library_name(const Source& source, std::string&
 CommandReply load_library(Execution& execution, std::string_view text, bool replaces) {
   const Source source{text};
   std::string name;
-  if (auto wrong = read_library_name(source, name)) return *std::move(wrong);
+  if (auto wrong = read_library_name(execution, source, name)) return *std::move(wrong);
   const bool exists = execution.stored(library_key(name)).get() != nullptr;
   if (exists && !replaces) return error("Library '" + name + "' already exists");
   const std::string sha = sha1_hex(text);
   std::vector<Function> functions;
-  if (auto wrong =
-          execution.interpreter().load_library({sha, source.body}, functions, execution.budget())) {
+  const Script library{sha, source.body, {}, acts_as_version_4(execution)};
+  if (auto wrong = execution.interpreter().load_library(library, functions, execution.budget())) {
     return *std::move(wrong);
   }
   if (functions.empty()) return error("No functions registered");
@@ -240,7 +249,7 @@ CommandReply add_libraries(Execution& execution, const std::vector<std::string>&
   auto libraries = all_libraries(execution);
   for (const std::string& source : sources) {
     std::string name;
-    if (auto wrong = read_library_name(Source{source}, name)) return *std::move(wrong);
+    if (auto wrong = read_library_name(execution, Source{source}, name)) return *std::move(wrong);
     const auto old = libraries.extract(name);
     if (old.empty()) continue;
     if (!replaces) return error("Library " + name + " already exists");
@@ -269,6 +278,27 @@ CommandReply restore_libraries(Execution& execution, Words arguments) {
   return reply;
 }
 
+CommandReply function_help(Execution& execution) {
+  CommandReply::Array lines;
+  const auto add = [&](std::initializer_list<const char*> more) {
+    for (const char* const line : more) lines.push_back({CommandReply::Status{line}});
+  };
+  add({"FUNCTION <subcommand> [<argument> ...]. The subcommands are:", "LOAD [REPLACE] <source>",
+       "    Stores a library on all replicas.", "DELETE <library>", "    Removes a library.",
+       "FLUSH [ASYNC|SYNC]", "    Removes all libraries.",
+       "LIST [LIBRARYNAME <pattern>] [WITHCODE]",
+       "    Describes the libraries and their functions."});
+  if (!acts_as_version_4(execution)) {
+    add({"DUMP", "    Returns all libraries as a payload.",
+         "RESTORE <payload> [APPEND|REPLACE|FLUSH]",
+         "    Loads all libraries of a payload, or none.", "STATS",
+         "    Counts the libraries and functions."});
+  }
+  add({"KILL", "    Answers NOTBUSY, because a function stops when it exceeds a budget.", "HELP",
+       "    Prints this text."});
+  return {std::move(lines)};
+}
+
 CommandReply manage_functions(Execution& execution) {
   const std::string_view what = execution.call().words[1];
   const Words rest = execution.call().words.subspan(2);
@@ -287,13 +317,13 @@ CommandReply manage_functions(Execution& execution) {
     return ok_reply();
   }
   if (is_word(what, "flush")) {
-    if (rest.size() > 1) return too_many_arguments(what);
+    if (rest.size() > 1 && !acts_as_version_4(execution)) return too_many_arguments(what);
     if (!is_flush_mode(rest)) return error("FUNCTION FLUSH only supports SYNC|ASYNC option");
     erase_all_libraries(execution);
     return ok_reply();
   }
   if (is_word(what, "list")) return list_libraries(execution, rest);
-  if (execution.call().state.has_newer_options()) {
+  if (!acts_as_version_4(execution)) {
     if (is_word(what, "restore")) return restore_libraries(execution, rest);
     if (is_word(what, "dump"))
       return rest.empty() ? dump_libraries(execution) : wrong_arity("function|dump");
@@ -302,17 +332,7 @@ CommandReply manage_functions(Execution& execution) {
   }
   if (is_word(what, "kill")) return rest.empty() ? not_busy() : wrong_arity("function|kill");
   if (!is_word(what, "help")) return unknown_subcommand("FUNCTION", what);
-  return help_lines(
-      {"FUNCTION <subcommand> [<argument> ...]. The subcommands are:", "LOAD [REPLACE] <source>",
-       "    Stores a library on all replicas.", "DELETE <library>", "    Removes a library.",
-       "FLUSH [ASYNC|SYNC]", "    Removes all libraries.",
-       "LIST [LIBRARYNAME <pattern>] [WITHCODE]",
-       "    Describes the libraries and their functions.", "DUMP",
-       "    Returns all libraries as a payload.", "RESTORE <payload> [APPEND|REPLACE|FLUSH]",
-       "    Loads all libraries of a payload, or none.", "STATS",
-       "    Counts the libraries and functions.", "KILL",
-       "    Answers NOTBUSY, because a function stops when it exceeds a budget.", "HELP",
-       "    Prints this text."});
+  return function_help(execution);
 }
 
 CommandReply call_function(Execution& execution) {
@@ -325,7 +345,8 @@ CommandReply call_function(Execution& execution) {
   if (library.get() == nullptr) return error("Library not found");
   if (!parse_integer(words[2])) return error("Bad number of keys provided");
   if (auto wrong = check_key_count(words)) return *std::move(wrong);
-  return execution.invoke({stored.sha, Source{library->value()}.body, stored.function.name},
+  return execution.invoke({stored.sha, Source{library->value()}.body, stored.function.name,
+                           acts_as_version_4(execution)},
                           stored.function.flags);
 }
 

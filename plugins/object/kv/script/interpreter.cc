@@ -202,6 +202,7 @@ std::optional<CommandReply> Interpreter::Impl::run_library(const Script& library
   lua_newtable(lua_);
   lua_setfield(lua_, LUA_REGISTRYINDEX, callbacks_key);
   redis_.functions = &functions;
+  redis_.has_earlier_errors = library.has_earlier_errors;
   const bool ok = meter_.succeeded(lua_pcall(lua_, 0, 0, 0));
   redis_.functions = nullptr;
   if (!ok) return error("Error registering functions: " + error_text(lua_));

@@ -23,6 +23,8 @@ class CommandRunner {
   virtual bool knows(std::string_view name) const = 0;
   /// Whether the script's user may run the command.
   virtual bool permits(Words /*words*/) { return true; }
+  /// False below the cluster version that has users.
+  virtual bool has_users() const { return false; }
 };
 
 struct Script {
@@ -30,6 +32,8 @@ struct Script {
   std::string_view body;  ///< The source without its shebang.
   /// If it is not empty, the source is a library, and this is the function to call.
   std::string_view function{};
+  /// Of a library: `redis.register_function` fails with the texts of cluster version 4.
+  bool has_earlier_errors = false;
 };
 
 /// What a script or a function declares about itself.

@@ -119,11 +119,23 @@ int check_permission(lua_State* lua) {
   if (!runner_of(lua).knows(text_argument(lua, 1))) {
     raise_reply(lua, "Invalid command passed to redis.acl_check_cmd()");
   }
+  if (!runner_of(lua).has_users()) return lua_pushboolean(lua, 1), 1;
   std::vector<std::string_view> words;
   for (int i = 1; i <= lua_gettop(lua); ++i) words.push_back(text_argument(lua, i));
   charge(lua, steps_per_command + 16 * words.size());
   lua_pushboolean(lua, runner_of(lua).permits(words) ? 1 : 0);
   return 1;
+}
+
+/// The name and the callback are the second and third values on the stack.
+void check_named_arguments(lua_State* lua) {
+  if (lua_isnil(lua, 2))
+    raise_reply(lua, "redis.register_function must get a function name argument");
+  if (lua_isstring(lua, 2) == 0)
+    raise_reply(lua, "function_name argument given to redis.register_function must be a string");
+  if (lua_isnil(lua, 3)) raise_reply(lua, "redis.register_function must get a callback argument");
+  if (!lua_isfunction(lua, 3))
+    raise_reply(lua, "callback argument given to redis.register_function must be a function");
 }
 
 /// Reads the description and the flags from the table of named arguments, and replaces that with
@@ -135,21 +147,18 @@ void take_named_arguments(lua_State* lua, Function& function) {
   };
   push_field("function_name");
   push_field("callback");
-  if (lua_isnil(lua, 2))
-    raise_reply(lua, "redis.register_function must get a function name argument");
-  if (lua_isstring(lua, 2) == 0)
-    raise_reply(lua, "function_name argument given to redis.register_function must be a string");
-  if (lua_isnil(lua, 3)) raise_reply(lua, "redis.register_function must get a callback argument");
-  if (!lua_isfunction(lua, 3))
-    raise_reply(lua, "callback argument given to redis.register_function must be a function");
+  const bool has_earlier_errors = upvalue_of<RedisState>(lua).has_earlier_errors;
+  if (!has_earlier_errors) check_named_arguments(lua);
   push_field("description");
   if (lua_isstring(lua, 4) != 0)
     function.description = text_at(lua, 4).substr(0, description_size_max);
   push_field("flags");
-  if (!lua_isnil(lua, 5) && !lua_istable(lua, 5))
+  if (!lua_isnil(lua, 5) && !lua_istable(lua, 5)) {
+    if (has_earlier_errors) raise_reply(lua, "flags must be a table");
     raise_reply(
         lua,
         "flags argument to redis.register_function must be a table representing function flags");
+  }
   for (int i = 1; lua_istable(lua, 5); ++i, lua_pop(lua, 1)) {
     charge(lua, 16);
     lua_rawgeti(lua, 5, i);
@@ -160,14 +169,7 @@ void take_named_arguments(lua_State* lua, Function& function) {
   lua_remove(lua, 1);
 }
 
-int register_function(lua_State* lua) {
-  std::vector<Function>* const functions = upvalue_of<RedisState>(lua).functions;
-  if (functions == nullptr) {
-    raise_reply(lua, "redis.register_function can only be called on FUNCTION LOAD command");
-  }
-  charge(lua, 1'000);
-  Function function;
-  if (lua_gettop(lua) == 1 && lua_istable(lua, 1)) take_named_arguments(lua, function);
+void check_registration(lua_State* lua) {
   if (lua_gettop(lua) == 1)
     raise_reply(lua,
                 "calling redis.register_function with a single argument is only applicable to Lua "
@@ -178,9 +180,27 @@ int register_function(lua_State* lua) {
     raise_reply(lua, "first argument to redis.register_function must be a string");
   if (!lua_isfunction(lua, 2))
     raise_reply(lua, "second argument to redis.register_function must be a function");
-  if (!is_valid_name(text_at(lua, 1))) {
-    raise_reply(lua, invalid_name_error);
+  if (!is_valid_name(text_at(lua, 1))) raise_reply(lua, invalid_name_error);
+}
+
+/// Refuses the same arguments as check_registration.
+void check_registration_as_version_4(lua_State* lua) {
+  if (lua_gettop(lua) != 2 || lua_isstring(lua, 1) == 0 || !lua_isfunction(lua, 2))
+    raise_reply(lua, "redis.register_function takes a name and a function");
+  if (!is_valid_name(text_at(lua, 1)))
+    raise_reply(lua, "a function's name must have 1 to 256 letters, digits or underscores");
+}
+
+int register_function(lua_State* lua) {
+  std::vector<Function>* const functions = upvalue_of<RedisState>(lua).functions;
+  if (functions == nullptr) {
+    raise_reply(lua, "redis.register_function can only be called on FUNCTION LOAD command");
   }
+  charge(lua, 1'000);
+  Function function;
+  if (lua_gettop(lua) == 1 && lua_istable(lua, 1)) take_named_arguments(lua, function);
+  if (upvalue_of<RedisState>(lua).has_earlier_errors) check_registration_as_version_4(lua);
+  check_registration(lua);
   function.name = text_at(lua, 1);
   lua_getfield(lua, LUA_REGISTRYINDEX, callbacks_key);
   push_text(lua, lower_case(function.name));

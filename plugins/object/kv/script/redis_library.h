@@ -14,7 +14,8 @@ struct RedisState {
   CommandRunner* commands = nullptr;  ///< Null while a library runs.
   /// Not null while a library runs. The table `callbacks_key` of the registry gets the callbacks.
   std::vector<Function>* functions = nullptr;
-  bool resp3 = false;  ///< Set by `redis.setresp`.
+  bool resp3 = false;               ///< Set by `redis.setresp`.
+  bool has_earlier_errors = false;  ///< As in Script.
 };
 
 inline constexpr const char* callbacks_key = "parley.callbacks";

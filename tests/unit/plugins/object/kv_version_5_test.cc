@@ -247,6 +247,34 @@ TEST_F(KvVersion5ScriptTest, AConfiguredBudgetRefusesTheWholeTransaction) {
   }
 }
 
+// Goal: in a rolling upgrade, the result does not depend on the release that the leader runs.
+TEST_F(KvVersion5ScriptTest, ALeaderGivesTheRepliesOfRelease020UnderVersion4) {
+  const auto load = [](const std::string& name, const std::string& arguments) {
+    return Line{"FUNCTION", "LOAD", "#!lua name=" + name + "\nredis.register_function" + arguments};
+  };
+  const std::string valid = "('f', function() end)";
+  const std::tuple<Line, const char*, const char*> cases[] = {
+      {load("a name=b", valid), "value given: name=b", "multiple times"},
+      {load("a-b", valid), "a library's name must", "Library names can only"},
+      {load("a", "('f')"), "takes a name and a function", "with a single argument"},
+      {load("a", "{callback = type}"), "takes a name and a function", "must get a function name"},
+      {load("a", "('f-g', type)"), "a function's name must", "Library names can only"},
+      {load("a", "{function_name = 'f', callback = type, flags = 1}"), "flags must be a table",
+       "flags argument"},
+      {load("'quoted'", valid), "a library's name must", "\"quoted\""},
+      {{"FUNCTION", "FLUSH", "SYNC", "SYNC"}, "only supports SYNC|ASYNC", "wrong number"},
+      {{"FUNCTION", "HELP"}, "10) KILL", "16) KILL"},
+      {{"EVAL", "return redis.call('waitaof', 0, 0, 0)", "0"}, "Unknown Redis", "not allowed"},
+      {{"EVAL", "return redis.acl_check_cmd('get', {})", "0"}, "(integer) 1", "(error)"}};
+  for (const auto& [line, earlier, current] : cases) {
+    for (const std::uint32_t version : {version_with_collections, version_with_newer_options}) {
+      leader.set_cluster_version(version);
+      follower.set_cluster_version(version);
+      EXPECT_MENTIONS(call(line), version == version_with_collections ? earlier : current);
+    }
+  }
+}
+
 TEST_F(KvVersion5ScriptTest, ManyLongStringsKeepTheirOrder) {
   Line words{"EVAL", "for i, word in ipairs(ARGV) do assert(word + 0 == i) end return #ARGV", "0"};
   for (int i = 1; i <= 5'000; ++i) words.push_back(std::string(64, ' ') + std::to_string(i));
