@@ -9,7 +9,8 @@
 
 A run fails if jobs do not run again, if a library sees an error reply, or if more jobs are missing
 than the worker can have been popping. A worker that exits is restarted, which is a failure unless
-its library gives up on any connection that breaks during a job.
+its library gives up on any connection that breaks during a job. Such a worker gets each fault a
+second time while it waits for a job, and must then survive.
 """
 
 import argparse
@@ -23,7 +24,7 @@ from pathlib import Path
 from applications import (APPLICATIONS, STALL_SECONDS, Finding, Run, check_queue, find_libraries,
                           submit)
 from partitions import PartitionableParley
-from servers import RedisWithSentinel, running
+from servers import RedisWithSentinel, ask, running, wait_until
 
 QUEUES = [name for name, each in APPLICATIONS.items() if each.check is check_queue]
 FAULTS = ["kill", "no-quorum", "cut-off", "redis"]
@@ -73,6 +74,11 @@ class Load:
             self.step()
         self.run.servers.start(*indexes)
 
+    def until_idle(self) -> None:
+        self.run.wait_for("done", self.submitted)
+        port = self.run.servers.ports[self.run.servers.leader()]
+        wait_until("the worker waits", lambda: "blocked_clients:1" in str(ask(port, "INFO")))
+
     def drain(self) -> None:
         self.run.wait_for("acknowledged", self.submitted)
         done, progressed = 0, time.monotonic()
@@ -83,12 +89,14 @@ class Load:
                 done, progressed = self.run.count("done"), time.monotonic()
 
 
-def exercise(run: Run, fault: str) -> str:
+def exercise(run: Run, fault: str, while_idle: bool) -> str:
     load, servers = Load(run), run.servers
     for _ in range(3):
         load.until_a_new_job_runs()
     leader = servers.leader()
     load.step()
+    if while_idle:
+        load.until_idle()
     began = time.monotonic()
     with contextlib.ExitStack() as lasting:
         if not isinstance(servers, PartitionableParley):
@@ -112,20 +120,20 @@ def exercise(run: Run, fault: str) -> str:
         raise Finding(f"the library saw {reply[0]}; {result}")
     if missing > run.application.unreliable_pops:
         raise Finding(f"too many jobs are missing; {result}")
-    if load.exits > 0 and not run.application.exits_if_interrupted:
+    if load.exits > 0 and (while_idle or not run.application.exits_if_interrupted):
         raise Finding(f"the worker exited; {result}")
     return result
 
 
-def test(name: str, fault: str, options: argparse.Namespace) -> bool:
+def test(name: str, fault: str, while_idle: bool, options: argparse.Namespace) -> bool:
     servers = RedisWithSentinel() if fault == "redis" else PartitionableParley(options.build)
     run = Run(APPLICATIONS[name], servers)
     with running(servers), run:
         try:
-            passed, result = True, exercise(run, fault)
+            passed, result = True, exercise(run, fault, while_idle)
         except (Finding, TimeoutError) as finding:
             passed, result = False, f"FAILED: {finding}"
-        print(f"{name}, {fault}: {result}", flush=True)
+        print(f"{name}, {fault}{' while idle' if while_idle else ''}: {result}", flush=True)
         for line in run.errors() if options.errors or not passed else []:
             print("  " + line, flush=True)
     return passed or fault == "redis"
@@ -144,7 +152,13 @@ def main() -> int:
     for name in set(options.names) - set(QUEUES):
         parser.error(f"expected one of {' '.join(QUEUES)}; found '{name}'")
     names = find_libraries(options.names, options.build)
-    if not all([test(name, fault, options) for name in names for fault in options.fault or FAULTS]):
+    results = [
+        test(name, fault, while_idle, options)
+        for name in names
+        for fault in options.fault or FAULTS
+        for while_idle in ([False, True] if APPLICATIONS[name].exits_if_interrupted else [False])
+    ]
+    if not all(results):
         return 1
     return 0 if names == options.names else 3
 
