@@ -7,8 +7,10 @@ docs/testing/redis-compatibility.md describes the method.
 """
 
 import argparse
+import functools
 import hashlib
 import json
+import multiprocessing
 import re
 import shlex
 import socket
@@ -194,6 +196,7 @@ def parse_options() -> argparse.Namespace:
     add("--follower", action="store_true", help="connect to a follower instead of the leader")
     add("--only", action="append", default=[], metavar="REGEX", help="run only matching tests")
     add("--timeout", type=int, default=30, metavar="SECONDS", help="the limit for one reply")
+    add("--jobs", type=int, default=1, help="how many files run at once (default: 1)")
     add("--failures", action="store_true", help="print each failed test with the reason")
     options = parser.parse_args()
     known = suite_files(options.source)
@@ -204,32 +207,41 @@ def parse_options() -> argparse.Namespace:
     return options
 
 
+def compare_file(options: argparse.Namespace, name: str) -> tuple[int, int, str]:
+    """Returns how many tests redis-server passes, how many of them Parley passes, and a report."""
+    expected = passed_by_redis(options, name)
+    if options.options == PORTABLE:
+        expected = [test for test in expected if not EVICTION.search(test)]
+    if not expected:
+        return 0, 0, ""
+    start = time.monotonic()
+    outcome = run_file(options, name, lambda: Parley(options.build))
+    failed = [test for test in expected if outcome.tests.get(test) != PASSED]
+    passed = len(expected) - len(failed)
+    lines = [f"{name:<18}{len(expected):>12}{passed:>8}{time.monotonic() - start:>9.0f}"]
+    for remark in dict.fromkeys(outcome.remarks):
+        lines.append("  outside a test: " + " ".join(remark.split()))
+    started = [test for test in failed if test in outcome.tests]
+    if len(started) < len(failed):
+        lines.append(f"  {len(failed) - len(started)} tests did not start")
+    for test in started if options.failures else []:
+        lines.append(f"  {test}: {ascii(outcome.tests[test][:260])}")
+    return len(expected), passed, "\n".join(lines) + "\n"
+
+
 def main() -> int:
     options = parse_options()
     print("options of the suite: --durable", options.options)
     print(f"{'file':<18}{'redis-server':>12}{'Parley':>8}{'seconds':>9}", flush=True)
     expected_total = passed_total = 0
-    for name in options.files:
-        expected = passed_by_redis(options, name)
-        if options.options == PORTABLE:
-            expected = [test for test in expected if not EVICTION.search(test)]
-        if not expected:
-            continue
-        start = time.monotonic()
-        outcome = run_file(options, name, lambda: Parley(options.build))
-        failed = [test for test in expected if outcome.tests.get(test) != PASSED]
-        passed = len(expected) - len(failed)
-        print(f"{name:<18}{len(expected):>12}{passed:>8}{time.monotonic() - start:>9.0f}")
-        for remark in dict.fromkeys(outcome.remarks):
-            print("  outside a test:", " ".join(remark.split()))
-        started = [test for test in failed if test in outcome.tests]
-        if len(started) < len(failed):
-            print(f"  {len(failed) - len(started)} tests did not start")
-        for test in started if options.failures else []:
-            print(f"  {test}: {ascii(outcome.tests[test][:260])}")
-        sys.stdout.flush()
-        expected_total += len(expected)
-        passed_total += passed
+    with multiprocessing.Pool(options.jobs) as pool:
+        compare = functools.partial(compare_file, options)
+        for expected, passed, report in pool.imap_unordered(compare, options.files):
+            print(report, end="", flush=True)
+            expected_total += expected
+            passed_total += passed
+        pool.close()
+        pool.join()
     share = passed_total / max(expected_total, 1)
     print(f"{'total':<18}{expected_total:>12}{passed_total:>8}  {share:.1%}")
     return 0 if share >= TARGET else 1
