@@ -68,7 +68,7 @@ class RandomCommands {
                              : choice < 16 ? templates::databases
                              : choice < 30 ? *pick(types)
                                            : *focus_));
-    if (prng_.below(6) > 0 || peer_ == Peer::Newer || !has_exact_reply(data.front())) return data;
+    if (prng_.below(6) > 0 || peer_ != Peer::Redis7 || !has_exact_reply(data.front())) return data;
     // In Redis, PFCOUNT may write its cached count.
     Request wrapped =
         expand(is_one_of(data.front(), " pfcount ") ? "EVAL" : "EVAL|EVAL|EVAL|EVAL_RO");
@@ -90,7 +90,7 @@ class RandomCommands {
     Request words = expand("EVAL|EVAL|EVAL|EVAL_RO 2 $key $key $value $value");
     words.emplace(words.begin() + 1, pick(templates::scripts));
     // Newer servers pass a fraction to a command with fewer digits.
-    if (peer_ == Peer::Newer && words[1].find(" / 3") != std::string::npos)
+    if (peer_ != Peer::Redis7 && words[1].find(" / 3") != std::string::npos)
       words[1] = "return 1 / 3";
     return words;
   }
@@ -144,8 +144,8 @@ class RandomCommands {
   Request make(std::string_view line) {
     Request words = expand(line);
     // Newer servers do not sort an empty element as the number 0.
-    if (peer_ == Peer::Newer && words[0].starts_with("SORT")) words.emplace_back("ALPHA");
-    if (peer_ == Peer::Newer) return words;  // They check their arguments in another order.
+    if (peer_ != Peer::Redis7 && words[0].starts_with("SORT")) words.emplace_back("ALPHA");
+    if (peer_ != Peer::Redis7) return words;  // They check their arguments in another order.
     // Without their last word, these would pop a random member or scan only a part.
     if (words[0] == "SPOP" || words[0].ends_with("SCAN")) return words;
     // Parley checks the arguments of a subcommand when it runs, and Redis before it is queued.

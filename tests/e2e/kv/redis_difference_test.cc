@@ -162,7 +162,7 @@ class RedisTypesDifferenceTest : public KvCluster {
     if (!std::filesystem::exists(program))
       GTEST_SKIP() << "SKIPPED: " << program
                    << " is missing; ./dev test installs it with micromamba";
-    compare_with(program, Peer::Newer, types, 1);
+    compare_with(program, name == "redis" ? Peer::Redis8 : Peer::Valkey9, types, 1);
   }
 };
 
@@ -178,7 +178,10 @@ TEST_F(RedisTypesDifferenceTest, Valkey9HasTheSameReplies) {
 }
 
 TEST_F(RedisTypesDifferenceTest, TheNewerCommandsOfRedis8HaveTheSameReplies) {
-  compare_with_current("redis", {&templates::newer, &templates::only_in_redis_8});
+  // The streams are here for the lag of groups. Redis 8 refuses more IDs in XSETID than 7.0 does.
+  templates::Lines streams = templates::streams;
+  std::erase_if(streams, [](std::string_view line) { return line.starts_with("XSETID"); });
+  compare_with_current("redis", {&templates::newer, &templates::only_in_redis_8, &streams});
 }
 
 std::uint64_t wall_clock_ms() {

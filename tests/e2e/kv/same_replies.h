@@ -18,7 +18,7 @@ namespace parley::e2e {
 using Request = std::vector<std::string>;
 
 /// Parley has the error texts and number formats of Redis 7.0, which newer servers have changed.
-enum class Peer { Redis7, Newer };
+enum class Peer { Redis7, Redis8, Valkey9 };
 
 inline std::string lowered(std::string text) {
   for (char& c : text) c = static_cast<char>(std::tolower(static_cast<unsigned char>(c)));
@@ -75,6 +75,30 @@ inline std::string shape_of(std::string_view reply) {
     return std::string{reply.substr(1, 1)};  // From without_wording.
   if (split.items.empty() && !reply.starts_with("$-1")) return std::string{reply.substr(0, 1)};
   for (std::string& item : split.items) item = shape_of(item);
+  return split.joined();
+}
+
+inline bool names_group_count(std::string_view field) {
+  return field == "$3\r\nlag\r\n" || field == "$12\r\nentries-read\r\n";
+}
+
+/// The counts of consumer groups are compared with Redis 8. Redis 7.0 counts trimmed entries.
+inline std::string group_counts(std::string_view reply) {
+  const SplitReply split{reply};
+  std::string counts;
+  for (std::size_t i = 0; i < split.items.size(); ++i) {
+    const bool is_count = i > 0 && names_group_count(split.items[i - 1]);
+    counts += is_count ? split.items[i] : group_counts(split.items[i]);
+  }
+  return counts;
+}
+
+inline std::string without_group_counts(std::string_view reply) {
+  SplitReply split{reply};
+  for (std::size_t i = 0; i < split.items.size(); ++i) {
+    const bool is_count = i > 0 && names_group_count(split.items[i - 1]);
+    split.items[i] = is_count ? "+\r\n" : without_group_counts(split.items[i]);
+  }
   return split.joined();
 }
 
@@ -151,10 +175,14 @@ class ReplyComparison {
  private:
   bool agree_alone(const Request& request, const std::string& theirs,
                    const std::string& ours) const {
+    const bool is_xinfo = is_one_of(request[0], " xinfo ");
+    if (is_xinfo && peer_ == Peer::Redis7) {
+      return agree_exactly(request, without_group_counts(theirs), without_group_counts(ours));
+    }
+    if (is_xinfo && peer_ == Peer::Redis8) return group_counts(theirs) == group_counts(ours);
     if (peer_ == Peer::Redis7) return agree_exactly(request, theirs, ours);
     // Newer servers describe streams with more fields, and create consumers earlier.
-    return is_one_of(request[0], " xinfo ") ||
-           (request.size() > 1 && request[1] == "CREATECONSUMER") ||
+    return is_xinfo || (request.size() > 1 && request[1] == "CREATECONSUMER") ||
            agree_exactly(request, without_wording(theirs), without_wording(ours));
   }
 

@@ -54,7 +54,8 @@ inline constexpr std::array commands = std::to_array<CommandSpec>({
      "Creates, changes and removes groups and consumers.", 4, of_names},
     {"xinfo", -2, reads, 2, 2, 1, run_xinfo, "stream",
      "Describes a stream, its groups or their consumers.", 4,
-     "The fields radix-tree-keys and radix-tree-nodes are estimates from the length."},
+     "The fields radix-tree-keys and radix-tree-nodes are estimates from the length. The lag omits "
+     "trimmed entries, as in Redis 8."},
     {"xlen", 2, reads | fast, 1, 1, 1, run_xlen, "stream", "Counts the entries.", 4},
     {"xpending", -3, reads, 1, 1, 1, run_xpending, "stream",
      "Lists the entries that a group has received and not acknowledged.", 4},

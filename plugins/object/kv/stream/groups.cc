@@ -37,6 +37,14 @@ struct GroupChange {
   GroupOptions options;
 };
 
+/// A count above the entries that were added would make the lag negative.
+std::int64_t given_entries_read(const GroupChange& change) {
+  const std::int64_t given = change.options.entries_read;
+  const std::uint64_t added = change.stream->counters().entries_added;
+  const bool is_capped = change.call.state.has_newer_options() && std::cmp_greater(given, added);
+  return is_capped ? static_cast<std::int64_t>(added) : given;
+}
+
 CommandReply create_group(GroupChange& change) {
   const Words words = change.call.words;
   if (words.size() > 8) return subcommand_syntax_error("XGROUP", words[1]);
@@ -45,7 +53,7 @@ CommandReply create_group(GroupChange& change) {
   if (!id) return invalid_id();
   if (change.group) return {CommandReply::Failure{"BUSYGROUP Consumer Group name already exists"}};
   if (words[3].size() > name_size_max) return name_too_large();
-  change.stream->put_group({words[3], *id, change.options.entries_read});
+  change.stream->put_group({words[3], *id, given_entries_read(change)});
   change.stream.set_changed(true);
   return ok_reply();
 }
@@ -57,7 +65,7 @@ CommandReply set_group_id(GroupChange& change) {
   const std::optional<Id> id =
       words[4] == "$" ? change.stream->counters().last_id : parse_bound(words[4]);
   if (!id) return invalid_id();
-  change.stream->put_group({words[3], *id, change.options.entries_read, change.group->number});
+  change.stream->put_group({words[3], *id, given_entries_read(change), change.group->number});
   change.stream.set_changed(true);
   change.call.keys.signal(words[2]);
   return ok_reply();

@@ -54,8 +54,9 @@ CommandReply describe_each(const Run<Value>& values, Describe&& describe) {
   return {std::move(replies)};
 }
 
-void add_progress(Description& out, const Stream& stream, const Group& group) {
-  const std::optional<std::int64_t> lag = stream.lag_of(group);
+void add_progress(const Call& call, Description& out, const Stream& stream, const Group& group) {
+  const std::optional<std::int64_t> lag =
+      stream.lag_of(group, trimmed_under(call.state.cluster_version));
   out.add("last-delivered-id", id_reply(group.last_delivered));
   out.add("entries-read",
           group.entries_read == unknown_count ? CommandReply{} : CommandReply{group.entries_read});
@@ -80,7 +81,7 @@ CommandReply describe_groups(Call& call, const Stream& stream) {
     out.add("name", text_reply(group.name));
     out.add("consumers", number_reply(stream.consumers(group.number).size()));
     out.add("pending", number_reply(stream.pending_of_group(group.number).size()));
-    add_progress(out, stream, group);
+    add_progress(call, out, stream, group);
     return out.finish();
   });
 }
@@ -105,7 +106,7 @@ CommandReply describe_group_fully(Call& call, const Stream& stream, const Group&
   const Run<Pending> pending = stream.pending_of_group(group.number);
   Description out{call, group.name};
   out.add("name", text_reply(group.name));
-  add_progress(out, stream, group);
+  add_progress(call, out, stream, group);
   out.add("pel-count", number_reply(pending.size()));
   out.add("pending", describe_each(pending.first(count), [&](const Pending& each) {
             const std::string_view name = stream.consumer_name(each.consumer);

@@ -121,7 +121,7 @@ CommandReply deliver_new(Call& call, const Reading& reading, Stream& stream, Gro
   const std::int64_t now_ms = call.keys.now_ms();
   const std::uint64_t consumer = stream.see_consumer(group.number, reading.consumer, now_ms);
   for (const Item item : items) {
-    stream.count_delivery(group, item.id);
+    stream.count_delivery(group, item.id, trimmed_under(call.state.cluster_version));
     if (reading.acknowledges) stream.put_pending(group.number, {item.id, consumer, now_ms, 1});
   }
   stream.put_group(group);

@@ -150,8 +150,12 @@ std::int64_t Stream::entries_added_up_to(Id id) const {
   return static_cast<std::int64_t>(counters_.entries_added - size() + (id == first_id() ? 1 : 0));
 }
 
-void Stream::count_delivery(Group& group, Id id) const {
-  if (group.entries_read != unknown_count && !has_deletions_from(id)) {
+void Stream::count_delivery(Group& group, Id id, Trimmed trimmed) const {
+  const bool may_have_gap =
+      trimmed == Trimmed::AreSkipped
+          ? group.last_delivered < first_id() || has_deletions_from(group.last_delivered)
+          : has_deletions_from(id);
+  if (group.entries_read != unknown_count && !may_have_gap) {
     group.entries_read =
         static_cast<std::int64_t>(static_cast<std::uint64_t>(group.entries_read) + 1);
   } else if (counters_.entries_added > 0) {
@@ -160,8 +164,11 @@ void Stream::count_delivery(Group& group, Id id) const {
   group.last_delivered = id;
 }
 
-std::optional<std::int64_t> Stream::lag_of(const Group& group) const {
+std::optional<std::int64_t> Stream::lag_of(const Group& group, Trimmed trimmed) const {
   if (counters_.entries_added == 0) return 0;
+  const bool has_all_ahead =
+      size() == 0 || (group.last_delivered < first_id() && !has_deletions_from({}));
+  if (trimmed == Trimmed::AreSkipped && has_all_ahead) return static_cast<std::int64_t>(size());
   const bool counted =
       group.entries_read != unknown_count && !has_deletions_from(group.last_delivered);
   const std::int64_t seen =

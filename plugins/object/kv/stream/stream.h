@@ -105,6 +105,16 @@ struct Counters {
   std::uint64_t entries_added = 0;
 };
 
+/// How a group's counts treat entries that were trimmed before it could read them.
+enum class Trimmed {
+  StayUnread,  ///< They add to the lag forever, as in Redis 7.0 and below cluster version 5.
+  AreSkipped,  ///< As in Redis 8.
+};
+
+constexpr Trimmed trimmed_under(std::uint32_t cluster_version) {
+  return cluster_version >= version_with_newer_options ? Trimmed::AreSkipped : Trimmed::StayUnread;
+}
+
 class Stream final : public Collection {
  public:
   static constexpr Type type_id = Type::Stream;
@@ -140,11 +150,11 @@ class Stream final : public Collection {
   std::uint64_t put_group(const Group& group);
   void erase_group(const Group& group);
   /// Advances a copy of a group past an entry that is delivered to it.
-  void count_delivery(Group& group, Id id) const;
+  void count_delivery(Group& group, Id id, Trimmed trimmed) const;
   /// How many entries were added up to this ID. Only at the ends of a stream is that known.
   std::int64_t entries_added_up_to(Id id) const;
   /// How many entries the group has yet to read; nullopt if deletions make that unknown.
-  std::optional<std::int64_t> lag_of(const Group& group) const;
+  std::optional<std::int64_t> lag_of(const Group& group, Trimmed trimmed) const;
 
   /// In the order of their names.
   Run<Consumer> consumers(std::uint64_t group) const;

@@ -119,6 +119,29 @@ TEST_F(KvStreamsTest, ApproximateTrimmingKeepsLessThanOneBlockMore) {
   EXPECT_EQ(run("xlen s"), "3");
 }
 
+TEST_F(KvStreamsTest, TrimmedEntriesLeaveTheLagFromClusterVersion5On) {
+  const auto progress = [&](std::uint32_t version) {
+    object.set_cluster_version(version);
+    run("del s");
+    add_entries(6);
+    run("xgroup create s g 0");
+    std::string seen;
+    for (const char* line : {"xreadgroup group g c count 1 streams s >", "xtrim s maxlen 2",
+                             "xreadgroup group g c streams s >", "xadd s maxlen 0 * f v"}) {
+      run(line);
+      const std::string groups = run("xinfo groups s");
+      seen += groups.substr(groups.find("-read") + 5);
+    }
+    std::erase(seen, ']');
+    return seen;
+  };
+  EXPECT_EQ(progress(4), " 1 lag 5 1 lag 5 3 lag 3 3 lag 4");
+  EXPECT_EQ(progress(5), " 1 lag 5 1 lag 2 6 lag 0 6 lag 0");
+  run("xadd s * f v");
+  run("xgroup setid s g $ entriesread 99");
+  EXPECT_THAT(run("xinfo groups s"), HasSubstr("entries-read 8 lag 0"));
+}
+
 TEST_F(KvStreamsTest, AReadThatFindsNothingIsNoChange) {
   run("xgroup create s g $ mkstream");
   const Bytes before = snapshot_of(object);
