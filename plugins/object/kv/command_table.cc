@@ -210,8 +210,27 @@ constexpr CommandSpec with_arity(std::string_view name, std::int8_t arity) {
   return spec;
 }
 
-/// The rows that differ below version_with_newer_options.
-constexpr std::array rows_without_newer_options{with_arity("zrank", 3), with_arity("zrevrank", 3)};
+constexpr CommandSpec with_difference(std::string_view name, std::string_view difference) {
+  CommandSpec spec = *std::ranges::find(all_commands, name, &CommandSpec::name);
+  spec.difference = difference;
+  return spec;
+}
+
+/// The rows that differ below version_with_newer_options. The texts count too, because sessions
+/// remember the reply of a logged COMMAND DOCS.
+constexpr std::array rows_without_newer_options{
+    with_arity("zrank", 3),
+    with_arity("zrevrank", 3),
+    with_difference("function",
+                    "DUMP, RESTORE and STATS are missing, and KILL always answers NOTBUSY."),
+    with_difference(
+        "publish",
+        "The reply counts the subscribers of the node that answers, and is 0 in a script."),
+    with_difference(
+        "xinfo", "The fields radix-tree-keys and radix-tree-nodes are estimates from the length."),
+    with_difference("xreadgroup",
+                    "A delivery counts as a change for WATCH, and it fails with OOM if its pending "
+                    "entries would exceed the quota.")};
 
 }  // namespace
 

@@ -61,6 +61,19 @@ TEST_F(KvVersion5Test, AnOldLogSeesTheEarlierArities) {
   }
 }
 
+// Goal: replicas of this release and of 0.2.0 remember the same reply.
+TEST_F(KvVersion5Test, AnOldLogSeesTheEarlierDescriptionsOfCommands) {
+  for (const auto& [line, earlier] : {std::pair{"command docs function", "STATS are missing"},
+                                      {"command docs publish", "of the node that answers"},
+                                      {"command docs xinfo", "from the length.}"},
+                                      {"command docs xreadgroup", "fails with OOM"}}) {
+    object.set_cluster_version(version_with_collections);
+    EXPECT_MENTIONS(ask(line), earlier);
+    object.set_cluster_version(version_with_newer_options);
+    EXPECT_EQ(ask(line).find(earlier), std::string::npos) << line;
+  }
+}
+
 TEST_F(KvVersion5Test, TheNewerBitOperationsSetTheFirstOperandApart) {
   ask("mset a x b 1");
   for (const auto& [operation, result] :
