@@ -121,6 +121,7 @@ CommandReply run_prepared(Call& call, Execution::Body body) {
   if (call.moment.preparation == nullptr) {
     // Sessions remember this reply, so its text depends on the cluster version.
     if (call.state.cluster_version >= version_with_waits) {
+      call.moment.script_refused = true;  // A transaction must not commit without its script.
       return error(
           "scripts are not supported by this backend: scripts need a backend whose leader is "
           "trusted to run them, such as multi_paxos. Nothing was applied");

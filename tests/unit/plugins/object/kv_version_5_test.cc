@@ -74,6 +74,15 @@ TEST_F(KvVersion5Test, AnOldLogSeesTheEarlierDescriptionsOfCommands) {
   }
 }
 
+TEST_F(KvVersion5Test, ABackendWithoutScriptsRefusesTheirWholeTransaction) {
+  const char* const transaction = "parley.exec 0 2 incr n 3 eval return 0";
+  EXPECT_MENTIONS(ask(transaction), "not supported by this backend");
+  EXPECT_EQ(ask("get n"), "nil");
+  object.set_cluster_version(version_with_collections);
+  ask(transaction);
+  EXPECT_EQ(ask("get n"), "1");
+}
+
 TEST_F(KvVersion5Test, TheNewerBitOperationsSetTheFirstOperandApart) {
   ask("mset a x b 1");
   for (const auto& [operation, result] :
