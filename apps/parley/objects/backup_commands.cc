@@ -221,7 +221,7 @@ int restore_backup(const BackupRequest& request) {
   const std::string description = fmt::format("state of {}, from the backup of node {}",
                                               backup_time_text(restored->time_ms), restored->node);
   if (!request.output.empty()) return write_restored(served, *state, request.output, description);
-  const Imported imported{spool_export(*state), description};
+  const Imported imported{spool_export(*state), description, true};
   restored->state.reset();
   return import_state(served, imported, request.replace);
 }

@@ -86,7 +86,7 @@ Result<Imported> open_state_file(const Served& served, ImportInput& input) {
   std::string description = fmt::format("state of object {} of '{}', {}", head.object,
                                         head.deployment, quantity(head.size, "byte"));
   const std::string& type = served.object().object.name;
-  if (type == head.type) return Imported{std::move(file), std::move(description)};
+  if (type == head.type) return Imported{std::move(file), std::move(description), true};
   const std::string mismatch = "object " + served.object().name + ": expected the state of a " +
                                type + ", found that of a " + head.type;
   if (!ado::is_identity(type) || !ado::is_identity(head.type))
@@ -126,6 +126,19 @@ int require_empty(Served& served) {
   return fail(
       exit_code::configuration,
       object + ": expected an empty object, found existing state; use --replace to overwrite it");
+}
+
+/// An old export must not bring back a revoked password, so a store keeps the users that it has.
+void print_note_on_users(const Served& served, bool replace) {
+  if (!served.rdb_converter()) return;
+  if (served.has_partitions()) {
+    fmt::print(stderr,
+               "note: this backend has no users or CONFIG SET settings, so none were imported\n");
+  } else if (replace) {
+    fmt::print(stderr,
+               "note: users were imported only if the store had none, and CONFIG SET settings only "
+               "if it had the defaults; check them with `ACL LIST` and `CONFIG GET`\n");
+  }
 }
 
 }  // namespace
@@ -185,6 +198,7 @@ int import_state(Served& served, const Imported& from, bool replace) {
   fmt::print("object {} of deployment '{}' now has the {}\n", served.object().name,
              served.deployment().name, from.description);
   static_cast<void>(std::fflush(stdout));
+  if (from.may_have_users) print_note_on_users(served, replace);
   return exit_code::ok;
 }
 

@@ -12,6 +12,7 @@ namespace parley {
 struct Imported {
   std::unique_ptr<ImportedState> state;
   std::string description;
+  bool may_have_users = false;  ///< Exports and backups do, and the files of Redis do not.
 };
 
 /// The export of a state, in a temporary file. The state can be freed before the nodes need memory.

@@ -280,7 +280,6 @@ State exported_state(const State& state) {
   exported.deletions = {};
   exported.waits = {};
   exported.audience = {};
-  exported.settings = {};
   exported.provisional.reset();
   exported.swap_version = 0;
   exported.events = {};
@@ -325,7 +324,7 @@ ImportResult read_export(const NextPart& next, State& state, std::uint64_t size)
   // Subscribers miss no message through an import, so the history of events goes on.
   read.events = state.events;
   read.events.signal_all();
-  read.settings = state.settings;
+  if (!state.settings.entries().empty()) read.settings = state.settings;
   read.events.append({ObjectEvent::Kind::AllChanged});
   // An old export must not bring back a password that has been revoked.
   if (!state.users.empty()) read.users = state.users;

@@ -68,6 +68,18 @@ TEST_F(ContinuousBackupTest, UndoesFlushallAndARestoreAcrossTheFailureOfEveryNod
   EXPECT_EQ(verified.status, 0) << verified.output;
 }
 
+TEST_F(ContinuousBackupTest, RestoresUsersOnlyToAStoreWithoutAnyAndSaysSo) {
+  ASSERT_TRUE(eventually([&] { return cli("r1", "ACL SETUSER old").output == "OK\n"; }));
+  const std::string moment = quiet_moment("r1");
+  cli("r1", "ACL DELUSER old");
+  cli("r1", "ACL SETUSER new");
+  EXPECT_THAT(restore(moment + " --replace").output, HasSubstr("only if the store had none"));
+  EXPECT_EQ(cli("r1", "ACL USERS").output, "default\nnew\n");
+  cli("r1", "ACL DELUSER new");
+  EXPECT_EQ(restore(moment + " --replace").status, 0);
+  EXPECT_EQ(cli("r1", "ACL USERS").output, "default\nold\n");
+}
+
 TEST_F(ContinuousBackupTest, TheStoreServesWhileItsBackupFailsAndTheBackupResumes) {
   const std::string uncovered = quiet_moment("r1");
   ASSERT_TRUE(eventually([&] {

@@ -200,6 +200,20 @@ TEST_F(KvVersion5Test, SettingsChangeTogetherAndOutlastAnImport) {
   EXPECT_MENTIONS(ask("parley.settings"), "script-max-memory 2097152");
 }
 
+TEST_F(KvVersion5Test, ANewStoreGetsTheSettingsAndUsersOfAnExport) {
+  ask("parley.configure notify-keyspace-events Ex");
+  ask("parley.acl setuser shop on");
+  const std::string before = ask("parley.settings") + ask("parley.users nopass list");
+  Bytes exported;
+  object.export_snapshot(exported);
+  ASSERT_TRUE(object.restore(snapshot_of(KeyValues{})));
+  ASSERT_TRUE(object.import_snapshot(exported));
+  EXPECT_EQ(ask("parley.settings") + ask("parley.users nopass list"), before);
+  EXPECT_EQ(events_of("psetex k 1 v"), "");
+  ++now_ms;
+  EXPECT_EQ(events_of("parley.reclaim"), "expired:k");
+}
+
 // The expected values are those of Redis 8.
 TEST_F(KvVersion5Test, AHyperLogLogHasTheBytesAndTheEstimateOfRedis) {
   int added = 0;
