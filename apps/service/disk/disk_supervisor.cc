@@ -11,9 +11,7 @@ constexpr Duration idle_disk_round = 100ms;
 constexpr Duration busy_disk_round = 5ms;
 constexpr Duration compaction_reply_timeout = 30s;
 constexpr Duration declined_order_pause = 1s;
-/// A snapshot advances at this pace without new writes, and four times as fast if space is short.
-constexpr Duration snapshot_time_per_byte = 20ns;
-constexpr std::uint64_t ordered_bytes_max = std::uint64_t{1} << 20;
+constexpr Duration snapshot_time_per_byte = SnapshotPace::full_time_per_byte;
 constexpr std::uint64_t initial_reserve_margin = std::uint64_t{2} << 20;
 /// A store copies no more than this to free its files, unless space is short.
 constexpr std::uint64_t cheap_reclaim_room = std::uint64_t{4} << 20;
@@ -142,11 +140,11 @@ void DiskSupervisor::decide(const ManagedDisk::Space& space, Duration now) {
   is_compacting_ = reading.is_compacting;
   const bool is_short = plan_.surplus < plan_.margin;
   for (const auto& [replica, fits] : fitting) {
-    const auto paced =
-        static_cast<std::uint64_t>((now - replica->asked_at) / snapshot_time_per_byte);
+    const std::uint64_t paced =
+        replica->pace.advance({now, replica->status.log, replica->log->work, is_short});
     // A slow disk sets the pace.
     const std::uint64_t bytes =
-        std::min(is_short ? 4 * paced : paced, minus_or_zero(ordered_bytes_max, space.unsynced));
+        std::min(paced, minus_or_zero(SnapshotPace::order_bytes_max, space.unsynced));
     const bool begins = fits && wants_snapshot(*replica, reading.garbage, now);
     if (begins || (reading.is_compacting && now < reclaims_until_)) reclaims_until_ = now + 1s;
     order(*replica, {.holds = !fits, .begins = begins, .bytes = bytes}, now);

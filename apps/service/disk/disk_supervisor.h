@@ -7,6 +7,7 @@
 
 #include <list>
 
+#include "apps/service/disk/snapshot_pace.h"
 #include "apps/service/disk/snapshot_schedule.h"
 #include "apps/service/disk/space_gate.h"
 #include "apps/service/object_service.h"
@@ -67,6 +68,7 @@ class DiskSupervisor {
     SpaceGate gate;
     Control control = Control::None;
     SnapshotSchedule schedule{};
+    SnapshotPace pace{};
     std::optional<ManagedDisk::Log> log{};  ///< nullopt: it is not managed in this round.
     CompactionStatus status{};
     std::optional<ManagedDisk::Log> status_as_of{};
