@@ -17,8 +17,6 @@ namespace {
 constexpr std::string_view backup_magic = "PARLEYBK";
 constexpr std::uint8_t backup_format = 10;
 constexpr std::size_t backup_read_size = std::size_t{64} << 10;
-/// One long sync of a base would delay the syncs of a store on the same disk.
-constexpr std::uint64_t backup_sync_bytes = std::uint64_t{8} << 20;
 
 Error damaged_backup(const std::filesystem::path& file, std::string_view why) {
   return {ErrorCode::BadSource, fmt::format("{}: {}", file.string(), why)};
@@ -127,7 +125,6 @@ void BackupFileWriter::check(bool succeeded) {
 
 void BackupFileWriter::write(ByteView bytes) {
   hash_.add(bytes);
-  unsynced_ += bytes.size();
   while (status_ && !bytes.empty()) {
     const ssize_t size = ::write(fd_, bytes.data(), bytes.size());
     check(size >= 0 || errno == EINTR);
@@ -138,10 +135,8 @@ void BackupFileWriter::write(ByteView bytes) {
 Status BackupFileWriter::append(const BackupChunk& chunk) {
   write(chunk.bytes);
   if (chunk.is_last) write(hash_.finish().bytes);
-  if (status_ && (chunk.is_last || unsynced_ >= backup_sync_bytes)) {
-    check(::fdatasync(fd_) == 0);
-    unsynced_ = 0;
-  }
+  if (status_)
+    check(chunk.is_last ? ::fdatasync(fd_) == 0 : sync_.on_written(fd_, chunk.bytes.size()));
   if (!status_ || !chunk.is_last) return status_;
   check(::rename(aside_.c_str(), path_.c_str()) == 0);
   return status_ ? sync_directory(path_.parent_path()) : status_;

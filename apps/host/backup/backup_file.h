@@ -12,6 +12,7 @@
 
 #include "apps/host/code/object_code.h"
 #include "apps/host/keys/sha256_stream.h"
+#include "apps/host/os/incremental_sync.h"
 #include "apps/service/backup/backup_recorder.h"
 #include "core/base/result.h"
 
@@ -61,7 +62,7 @@ class BackupFileWriter {
   std::string aside_;
   Sha256Stream hash_;
   Status status_;
-  std::uint64_t unsynced_ = 0;
+  IncrementalSync sync_;
   int fd_;
 };
 

@@ -13,7 +13,8 @@ namespace {
 constexpr Duration backup_poll_interval = 25ms;
 constexpr Duration backup_settings_interval = 1s;
 /// After each part of a base, the node serves its clients for this many times as long.
-constexpr int backup_pause_factor = 3;
+constexpr int backup_pause_factor = 31;
+constexpr int urgent_backup_pause_factor = 3;
 /// As in the alert ParleyBackupStale.
 constexpr Duration backup_late_after = 300s;
 
@@ -42,7 +43,7 @@ void BackupMonitor::poll() {
   const std::map<std::string, BackupSource> sources = backup_sources(objects_, settings_);
   std::erase_if(backups_, [&](const auto& each) { return !sources.contains(each.first); });
   const SteadyClock::time_point began = SteadyClock::now();
-  bool has_more = false;
+  BaseUrgency urgency = BaseUrgency::None;
   for (const auto& [name, source] : sources) {
     std::unique_ptr<ObjectBackup>& backup = backups_[name];
     if (backup == nullptr) backup = std::make_unique<ObjectBackup>(objects_, *writer_, name);
@@ -50,10 +51,13 @@ void BackupMonitor::poll() {
     std::optional<Duration> complete_at;
     if (const auto time = health == nullptr ? std::nullopt : health->complete_at(began))
       complete_at = time->time_since_epoch();
-    has_more = backup->poll(source, complete_at, settings_) || has_more;
+    urgency = std::max(urgency, backup->poll(source, complete_at, settings_));
   }
-  const Duration pause = backup_pause_factor * (SteadyClock::now() - began);
-  if (has_more) timer_->start_after(std::min(pause, backup_poll_interval));
+  if (urgency == BaseUrgency::None) return;
+  const int factor =
+      urgency == BaseUrgency::High ? urgent_backup_pause_factor : backup_pause_factor;
+  timer_->start_after(
+      std::min<Duration>(factor * (SteadyClock::now() - began), backup_poll_interval));
 }
 
 void BackupMonitor::add_to(dashboard::NodeReport& report) const {

@@ -47,36 +47,41 @@ void ObjectBackup::warn(const std::string& problem) {
   log_warning(node_name(), fmt::format("object {}: {}", object_, problem));
 }
 
-bool ObjectBackup::poll(const BackupSource& source, std::optional<Duration> complete_at,
-                        const BackupSettings& settings) {
+BaseUrgency ObjectBackup::poll(const BackupSource& source, std::optional<Duration> complete_at,
+                               const BackupSettings& settings) {
   const Duration now = objects_.driver().now();
   clock_offset_ = source.clock_offset;
   if (recorder_ != nullptr) review_series(source);
   if (!source.refusal.empty()) warn(fmt::format("it is not backed up, because {}", source.refusal));
-  if (source.state == nullptr) return false;
+  if (source.state == nullptr) return BaseUrgency::None;
   const bool has_room = writer_.queued_bytes() < BackupWriter::queued_bytes_max / 4;
   if (recorder_ == nullptr) {
     const bool is_current = complete_at && now - *complete_at < backup_lag_max;
     if (!has_room || now < begins_at_ + (is_current ? Duration{} : backup_catch_up_wait))
-      return false;
+      return BaseUrgency::None;
     begin_series(source, settings);
   }
   if (complete_at)
     recorder_->on_complete_at(static_cast<std::uint64_t>((*complete_at + clock_offset_) / 1ms));
   recorder_->poll(*source.state, settings);
-  if (!recorder_->is_writing_base()) return false;
+  if (!recorder_->is_writing_base()) return BaseUrgency::None;
   if (!guard_) {
     const ObjectStatus status = objects_.status(source.instance);
     guard_.emplace(status.memory_quota, status.memory_used.value_or(0));
   }
   if (guard_->is_exceeded()) recorder_->end("the copy for a base takes too much memory");
-  return has_room && write_base_part();
+  return has_room ? write_base_part() : BaseUrgency::None;
 }
 
-bool ObjectBackup::write_base_part() {
+BaseUrgency ObjectBackup::write_base_part() {
   recorder_->write_base_part();
-  if (!recorder_->is_writing_base()) guard_.reset();
-  return guard_.has_value();
+  if (!recorder_->is_writing_base()) {
+    guard_.reset();
+    return BaseUrgency::None;
+  }
+  // An interruption may mean that the last copy was held for too long.
+  const bool is_retry = retry_pause_ > Duration{};
+  return is_retry || recorder_->base_lags() ? BaseUrgency::High : BaseUrgency::Low;
 }
 
 void ObjectBackup::review_series(const BackupSource& source) {

@@ -13,6 +13,9 @@
 
 namespace parley {
 
+/// How soon the next part of a base should be written.
+enum class BaseUrgency : std::uint8_t { None, Low, High };
+
 class ObjectBackup {
  public:
   /// The references outlive it.
@@ -21,10 +24,9 @@ class ObjectBackup {
   ObjectBackup(const ObjectBackup&) = delete;
   ObjectBackup& operator=(const ObjectBackup&) = delete;
 
-  /// `complete_at`: as InstanceHealth::complete_at. Returns whether it could write more
-  /// of a base at once.
-  bool poll(const BackupSource& source, std::optional<Duration> complete_at,
-            const BackupSettings& settings);
+  /// `complete_at`: as InstanceHealth::complete_at.
+  BaseUrgency poll(const BackupSource& source, std::optional<Duration> complete_at,
+                   const BackupSettings& settings);
 
   /// Since the latest time that the files can restore, or else since this node began to try.
   Duration age() const;
@@ -36,7 +38,7 @@ class ObjectBackup {
   void review_series(const BackupSource& source);
   void begin_series(const BackupSource& source, const BackupSettings& settings);
   void close_series();
-  bool write_base_part();
+  BaseUrgency write_base_part();
   void warn(const std::string& problem);
   std::uint64_t now_ms() const;
   const std::string& node_name() const;

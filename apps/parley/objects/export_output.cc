@@ -77,6 +77,7 @@ void ExportOutput::write(ByteView bytes) {
     const ssize_t size = ::write(fd_, bytes.data(), bytes.size());
     if (size >= 0) {
       bytes = bytes.subspan(static_cast<std::size_t>(size));
+      if (!sync_.on_written(fd_, static_cast<std::size_t>(size))) fail_with(std::strerror(errno));
     } else if (errno == EAGAIN || errno == EINTR) {
       pollfd wanted{fd_, POLLOUT, 0};
       ::poll(&wanted, 1, -1);

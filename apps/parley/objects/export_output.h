@@ -7,6 +7,7 @@
 #include <cstdio>
 #include <string>
 
+#include "apps/host/os/incremental_sync.h"
 #include "core/base/bytes.h"
 #include "core/base/result.h"
 
@@ -38,6 +39,7 @@ class ExportOutput {
   std::string path_;
   std::string aside_;  ///< Empty unless this object has a file to rename or to remove.
   int fd_ = -1;
+  IncrementalSync sync_;
   Status status_;
 };
 

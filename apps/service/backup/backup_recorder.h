@@ -68,6 +68,9 @@ class BackupRecorder final : public DecisionListener {
   void poll(const SessionObject& committed, const BackupSettings& settings);
 
   bool is_writing_base() const { return base_ != nullptr; }
+  /// Whether the base has grown less than twice as much as the tails after it. Its copy of the
+  /// state then holds more and more memory.
+  bool base_lags() const { return base_bytes_ < 2 * (bytes_since_base_ + tail_.size()); }
   /// Precondition: is_writing_base.
   void write_base_part();
 

@@ -115,6 +115,17 @@ TEST_F(BackupTest, TimestampsDecideEvenIfTheReplicaAppliesTheWritesLate) {
   EXPECT_EQ(restored(std::nullopt), "abc");
 }
 
+TEST_F(BackupTest, OnlyWritesMakeABaseUrgent) {
+  decide(2'000, 2'000, 'a');
+  poll(3'000, 3'000);
+  now_ms_ = 12'000;
+  recorder_->poll(replica_, {.interval = 100ms, .base_every = 10s});
+  ASSERT_TRUE(recorder_->is_writing_base());
+  EXPECT_FALSE(recorder_->base_lags());
+  decide(12'001, 12'001, 'b');
+  EXPECT_TRUE(recorder_->base_lags());
+}
+
 TEST_F(BackupTest, ALateWriteWithoutATimestampLeavesAGap) {
   decide(1'500, 0, 'a');
   recorder_->on_complete_at(2'000);
