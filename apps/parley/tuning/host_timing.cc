@@ -25,7 +25,7 @@ constexpr std::size_t small_size = 128;
 constexpr std::int64_t large_kib = 16;
 constexpr std::size_t large_size = small_size + large_kib * 1'024;
 /// Fitted to the CPU time of real pbft nodes. `./dev bench tune --only loopback` checks it.
-constexpr std::int64_t calibrated_slowdown_percent = 180;
+constexpr std::int64_t calibrated_slowdown_percent = 220;
 
 struct OwnedSocket {
   explicit OwnedSocket(int opened = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0)) : fd(opened) {
