@@ -131,7 +131,12 @@ void Session::on_answer(Attempting& asked, const std::optional<ByteView>& value)
     // Only a replica shows whether the earlier clients will leave an element.
     const bool polls = is_behind && (asked.is_retry || host_.replica() == nullptr);
     if (is_behind && !polls) host_.waiters.forget_attempt(id_);
-    if (!is_behind) host_.waiters.note_empty(id_);
+    const Duration deadline_min = host_.steady_time() + WaitTicket::behind_lease;
+    if (!is_behind) {
+      host_.waiters.note_empty(id_);
+    } else if (host_.waiters.note_behind(id_, deadline_min)) {
+      ticket_.value().postpone_deadline(deadline_min);
+    }
     const Duration renewal =
         host_.steady_time() + (polls ? WaitTicket::behind_interval : WaitTicket::renewal_interval);
     host_.waiters.park(id_, ticket_ ? std::optional{renewal} : std::nullopt);

@@ -26,12 +26,15 @@ class WaitTicket {
   static constexpr Duration renewal_interval = lease_max / 2;
   /// A client that waits behind those of another node tries again this often.
   static constexpr Duration behind_interval = 20ms;
+  /// Such a client keeps its place for at least this long after each attempt.
+  static constexpr Duration behind_lease = 5 * behind_interval;
 
   WaitTicket(const PortFacts& facts, std::uint64_t client, const BlockingCommand& command,
              Duration now);
 
   /// Whether the last `wrap` asked for a lease, so that the object may have recorded the client.
   bool is_used() const { return is_used_; }
+  void postpone_deadline(Duration deadline) { deadline_ = deadline; }
   /// The words of the next attempt. `words` is the command, perhaps for some of its keys.
   Words wrap(const Words& words, SessionHost& host);
   /// Whether the reply is READY, which this then remembers for the next attempt.

@@ -236,8 +236,19 @@ void Waiters::probe(Arrival arrival, Queue& queue, std::vector<Wake>& wakes) {
       {.client = waiter.client, .words = command.words_for(kept), .outlasts_type = outlasts_type});
 }
 
+bool Waiters::note_behind(Client client, Duration deadline_min) {
+  Waiter& waiter = waiters_.at(arrivals_.at(client));
+  if (waiter.finding == Finding::Empty) return false;
+  waiter.finding = Finding::Behind;
+  if (waiter.deadline.value_or(Duration::max()) >= deadline_min) return false;
+  waiter.deadline = deadline_min;
+  return true;
+}
+
 void Waiters::note_empty(Client client) {
   Waiter& waiter = waiters_.at(arrivals_.at(client));
+  // A probe tries only one of the keys.
+  if (waiter.probing == nullptr) waiter.finding = Finding::Empty;
   if (waiter.probing == nullptr || !waiter.command.consumes()) return;
   Queue& queue = *waiter.probing;
   queue.empty_at = std::max(queue.empty_at, waiter.probed_at.at(&queue));
@@ -254,7 +265,8 @@ std::vector<Waiters::Wake> Waiters::take_expired(Duration now) {
       set_parked(arrival, waiter, false);
       continue;
     }
-    wakes.push_back({waiter.client, waiter.tried_at == 0 ? waiter.command.words : Words{}});
+    const bool attempts = waiter.tried_at == 0 || waiter.finding == Finding::Behind;
+    wakes.push_back({waiter.client, attempts ? waiter.command.words : Words{}});
     begin_attempt(arrival, waiter);
   }
   return wakes;

@@ -49,6 +49,10 @@ class Waiters {
   void park(Client client, std::optional<Duration> renewal = {});
   /// The attempt left the elements to earlier clients, so the client needs no signal to try again.
   void forget_attempt(Client client) { waiters_.at(arrivals_.at(client)).tried_at = 0; }
+  /// To be called before `park` if the attempt found elements that are for earlier clients. Those
+  /// clients may have failed, so this one cannot time out before an attempt has found its keys
+  /// empty. Returns whether its deadline has moved to `deadline_min` for that reason.
+  bool note_behind(Client client, Duration deadline_min);
   /// To be called before `park` if the attempt showed that its keys have no elements.
   void note_empty(Client client);
   /// Has no effect if the client is not here.
@@ -63,8 +67,8 @@ class Waiters {
   std::vector<Wake> take_ready(const Object& replica);
   /// The same without a replica: the clients that are to probe one signalled key each.
   std::vector<Wake> take_signalled();
-  /// The parked clients whose time is up. A client that has made no attempt yet gets one, because
-  /// only the log can confirm that its keys are empty.
+  /// The parked clients whose time is up. A client that has not found its keys empty gets another
+  /// attempt, because only the log can confirm that they are.
   std::vector<Wake> take_expired(Duration now);
   /// Makes a renewal due for each parked client that came before the object recorded waits.
   void renew_unrecorded();
@@ -94,6 +98,8 @@ class Waiters {
     std::size_t probes_max = 1;  ///< At a time. It grows with each probe that finds an element.
   };
   using Queues = std::map<std::tuple<std::uint32_t, std::string, std::string>, Queue, std::less<>>;
+  /// What the attempts of one command have shown. Empty is final.
+  enum class Finding : std::uint8_t { None, Behind, Empty };
   struct Waiter {
     Client client;
     BlockingCommand command;
@@ -107,6 +113,7 @@ class Waiters {
     Queue* probing = nullptr;
     bool parked = false;
     bool has_parked = false;
+    Finding finding = Finding::None;
   };
 
   void set_parked(Arrival arrival, Waiter& waiter, bool parked);

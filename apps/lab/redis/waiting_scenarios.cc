@@ -74,7 +74,30 @@ class WorkerRound : public std::enable_shared_from_this<WorkerRound> {
     return had_job && (is_fresh || workload_.hosts().has_wrong_majority());
   }
 
+  /// Whether the job was in the queue from the start of that pop to its end.
+  bool was_there(const std::string& job, const Exchange& pop, const Words& left) const {
+    const Exchange& push = pushes_.at(job);
+    const auto takes_it_later = [&](const Exchange& other) {
+      return other.sent > pop.ended && std::ranges::count(other.replies[0].texts, job) > 0;
+    };
+    return push.replies.back().succeeded() && push.ended < pop.sent &&
+           (std::ranges::count(left, job) > 0 || std::ranges::any_of(pops_, takes_it_later));
+  }
+
+  void check_timeouts(const Words& left) const {
+    for (const Exchange& pop : pops_) {
+      if (pop.replies[0].type != '_') continue;
+      for (const auto& each : pushes_) {
+        workload_.expect(RedisCheck::JobKept, !was_there(each.first, pop, left), [&] {
+          return "the pop at " + milliseconds_text(pop.sent) + " got nil, although " + queue_.key +
+                 " held " + each.first + " all the time";
+        });
+      }
+    }
+  }
+
   void check(const Words& left) const {
+    check_timeouts(left);
     auto unexplained = std::ranges::count_if(
         pops_, [](const Exchange& pop) { return pop.replies[0].is_unknown(); });
     for (const auto& each : pushes_) {

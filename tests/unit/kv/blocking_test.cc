@@ -102,6 +102,29 @@ TEST_F(BlockingTest, ATimeoutOnALaggingNodeDoesNotHideAnElement) {
   EXPECT_EQ(heard(2), "*2 $5 other $1 a");
 }
 
+// Goal: client 1 never comes for its element, as if its node had failed.
+TEST_F(BlockingTest, AClientBehindOthersTimesOutOnlyAfterItHasFoundItsKeyEmpty) {
+  raise_to_version_5();
+  clock_ms |= stamp_deferrable_bit;
+  const auto wait = [this](int steps) {
+    for (; steps > 0; --steps) {
+      now += 50ms;
+      clock_ms += 50;
+      while (review()) {
+      }
+    }
+  };
+  say(1, "BLPOP q 0");
+  lags = true;
+  say(0, "RPUSH q a");
+  for (std::size_t client = 2; client <= 3; ++client) EXPECT_EQ(say(client, "BLPOP q 0.05"), "");
+  wait(10);
+  EXPECT_EQ(heard(2) + heard(3), "");
+  wait(20);
+  EXPECT_EQ(heard(2), "*2 $1 q $1 a");
+  EXPECT_EQ(heard(3), "*-1");
+}
+
 TEST_F(BlockingTest, ALaggingReplicaCausesNoPolling) {
   say(0, "RPUSH q a");
   lags = true;
