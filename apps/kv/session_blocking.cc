@@ -132,11 +132,13 @@ void Session::on_answer(Attempting& asked, const std::optional<ByteView>& value)
     const bool polls = is_behind && (asked.is_retry || host_.replica() == nullptr);
     if (is_behind && !polls) host_.waiters.forget_attempt(id_);
     const Duration deadline_min = host_.steady_time() + WaitTicket::behind_lease;
-    if (!is_behind) {
-      host_.waiters.note_empty(id_);
-    } else if (host_.waiters.note_behind(id_, deadline_min)) {
+    if (is_behind && host_.waiters.note_behind(id_, deadline_min))
       ticket_.value().postpone_deadline(deadline_min);
-    }
+    // A key of another type ends the attempt before it reaches the later keys.
+    const BlockingCommand& command = host_.waiters.command_of(id_);
+    const bool skipped_keys =
+        has_wrong_type && command.keys().size() > 1 && asked.words == command.words;
+    if (!is_behind && !skipped_keys) host_.waiters.note_empty(id_);
     const Duration renewal =
         host_.steady_time() + (polls ? WaitTicket::behind_interval : WaitTicket::renewal_interval);
     host_.waiters.park(id_, ticket_ ? std::optional{renewal} : std::nullopt);

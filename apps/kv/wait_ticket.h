@@ -26,7 +26,7 @@ class WaitTicket {
   static constexpr Duration renewal_interval = lease_max / 2;
   /// A client that waits behind those of another node tries again this often.
   static constexpr Duration behind_interval = 20ms;
-  /// Such a client keeps its place for at least this long after each attempt.
+  /// Such a client stays blocked for at least this long, unless it has found its keys empty.
   static constexpr Duration behind_lease = 5 * behind_interval;
 
   WaitTicket(const PortFacts& facts, std::uint64_t client, const BlockingCommand& command,

@@ -15,6 +15,8 @@ constexpr Duration backup_retry_min = 1s;
 constexpr Duration backup_retry_max = 60s;
 /// A replica that is catching up may yet install a snapshot, which would make its base useless.
 constexpr Duration backup_catch_up_wait = 10s;
+/// A large base is not written slowly for longer, because the backup may not be usable without it.
+constexpr Duration slow_base_time_max = 30s;
 constexpr Duration backup_lag_max = std::int64_t{BackupRecorder::lag_max_ms} * 1ms;
 
 }  // namespace
@@ -68,6 +70,7 @@ BaseUrgency ObjectBackup::poll(const BackupSource& source, std::optional<Duratio
   if (!guard_) {
     const ObjectStatus status = objects_.status(source.instance);
     guard_.emplace(status.memory_quota, status.memory_used.value_or(0));
+    base_began_at_ = now;
   }
   if (guard_->is_exceeded()) recorder_->end("the copy for a base takes too much memory");
   return has_room ? write_base_part() : BaseUrgency::None;
@@ -79,9 +82,10 @@ BaseUrgency ObjectBackup::write_base_part() {
     guard_.reset();
     return BaseUrgency::None;
   }
-  // An interruption may mean that the last copy was held for too long.
-  const bool is_retry = retry_pause_ > Duration{};
-  return is_retry || recorder_->base_lags() ? BaseUrgency::High : BaseUrgency::Low;
+  // An interruption may mean that an earlier copy was held for too long.
+  const bool is_urgent = interruptions_ > 0 || recorder_->base_lags() ||
+                         objects_.driver().now() - base_began_at_ > slow_base_time_max;
+  return is_urgent ? BaseUrgency::High : BaseUrgency::Low;
 }
 
 void ObjectBackup::review_series(const BackupSource& source) {

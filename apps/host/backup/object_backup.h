@@ -58,6 +58,7 @@ class ObjectBackup {
   std::shared_ptr<BackupWriter::Series> series_;
   std::shared_ptr<BackupRecorder> recorder_;
   std::optional<CopyGuard> guard_;
+  Duration base_began_at_{};
 };
 
 }  // namespace parley

@@ -140,8 +140,11 @@ void DiskSupervisor::decide(const ManagedDisk::Space& space, Duration now) {
   is_compacting_ = reading.is_compacting;
   const bool is_short = plan_.surplus < plan_.margin;
   for (const auto& [replica, fits] : fitting) {
+    // No order is sent before the last one is answered, so its bytes are saved for the next.
     const std::uint64_t paced =
-        replica->pace.advance({now, replica->status.log, replica->log->work, is_short});
+        replica->is_asking
+            ? 0
+            : replica->pace.advance({now, replica->status.log, replica->log->work, is_short});
     // A slow disk sets the pace.
     const std::uint64_t bytes =
         std::min(paced, minus_or_zero(SnapshotPace::order_bytes_max, space.unsynced));
