@@ -83,7 +83,8 @@ if(NOT PARLEY_SANITIZE)
   parley_add_program(kvlock_kv ${PARLEY_EXAMPLES}/kvlock/kvlock.ado ADO KV)
 endif()
 add_subdirectory(tests/support)
-# A tool for operators too, so it is built without PARLEY_TESTS.
+# Users run these two, so they are built without PARLEY_TESTS.
+add_subdirectory(tests/demo)
 add_subdirectory(tests/torture)
 get_property(plugins GLOBAL PROPERTY PARLEY_PLUGINS)
 add_custom_target(every_plugin)

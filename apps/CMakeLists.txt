@@ -8,26 +8,37 @@ parley_add_library(parley_text text PURE LIBRARIES parley_core_text)
 parley_add_library(parley_emitters lang/cpp lang/tla lang/*/cpp lang/*/tla lang/ado/model PURE
   LIBRARIES parley_lang)
 parley_set_optimization(parley_emitters ${PARLEY_LESS_OPTIMIZED})
+parley_add_library(parley_prover lang/prover PURE LIBRARIES parley_lang)
+parley_set_optimization(parley_prover ${PARLEY_LESS_OPTIMIZED})
+parley_add_library(parley_dapp lang/dapp PURE LIBRARIES parley_kernel parley_objects parley_lang)
+# The host with the languages linked in, for the `parley` command and for tests.
+parley_add_library(parley_host lang/module
+  LIBRARIES parley_dapp parley_lang parley_program_checkers parley_driver)
+target_link_options(parley_host INTERFACE -Wl,--undefined=parley_languages)
+parley_set_optimization(parley_host ${PARLEY_LESS_OPTIMIZED})
 parley_add_library(parley_lang lang PURE LIBRARIES parley_api parley_text)
 # The front ends run once for a program, unlike the interpreters.
 parley_optimize_folders("${PARLEY_LESS_OPTIMIZED}" lang/*/front)
-parley_add_library(parley_prover prover PURE LIBRARIES parley_lang)
-parley_set_optimization(parley_prover ${PARLEY_LESS_OPTIMIZED})
-parley_add_library(parley_trace trace PURE LIBRARIES parley_kernel)
-parley_add_library(parley_history history PURE LIBRARIES parley_kernel)
-parley_set_optimization(parley_history ${PARLEY_LESS_OPTIMIZED})
-parley_add_library(parley_service service handover PURE LIBRARIES parley_kernel parley_objects parley_text)
+
+parley_add_library(parley_trace checkers/trace PURE LIBRARIES parley_kernel)
+parley_add_library(parley_service service PURE LIBRARIES parley_kernel parley_objects parley_text)
 parley_add_library(parley_program_checkers checkers/program PURE LIBRARIES parley_trace parley_pool)
 parley_add_library(parley_checkers checkers PURE LIBRARIES parley_trace parley_objects)
 parley_add_library(parley_assembly assembly PURE
-  LIBRARIES parley_trace parley_service parley_pool parley_hierarchy parley_history)
+  LIBRARIES parley_trace parley_service parley_pool parley_hierarchy)
 target_link_libraries(parley_assembly PRIVATE PkgConfig::libzstd)
 # Unlike the runners, the tables are built once.
 parley_optimize_folders("${PARLEY_LESS_OPTIMIZED}" assembly)
-parley_add_library(parley_revision revision PURE LIBRARIES parley_service)
+parley_add_library(parley_revision control/revision PURE LIBRARIES parley_service)
 parley_set_optimization(parley_revision ${PARLEY_LESS_OPTIMIZED})
 
-parley_add_library(parley_dapp dapp PURE LIBRARIES parley_kernel parley_objects parley_lang)
+# The Redis port: the sockets, and the protocol without them.
+parley_add_library(parley_resp_port host/redis LIBRARIES parley_resp parley_driver)
+parley_add_library(parley_resp kv PURE LIBRARIES parley_service)
+
+# From a deployment file to a running host, for the command and for parley::node.
+parley_add_library(parley_opening host/startup LIBRARIES parley_resp_port fmt::fmt)
+parley_set_optimization(parley_opening ${PARLEY_LESS_OPTIMIZED})
 
 # The host without the languages. Its first part serves no call, so it is less optimized.
 parley_add_library(parley_management host/admin host/dashboard host/deployment host/keys
@@ -43,12 +54,6 @@ foreach(target parley_driver parley_management)
             spdlog::spdlog PkgConfig::xxhash OpenSSL::SSL Threads::Threads)
 endforeach()
 
-# The host with the languages linked in, for the `parley` command and for tests.
-parley_add_library(parley_host lang_module
-  LIBRARIES parley_dapp parley_lang parley_program_checkers parley_driver)
-target_link_options(parley_host INTERFACE -Wl,--undefined=parley_languages)
-parley_set_optimization(parley_host ${PARLEY_LESS_OPTIMIZED})
-
 parley_skip_standard_headers(
   host/admin/http_password.cc lab/check/replay.cc parley/campaign/plan_toml.cc)
 # GCC 12 assumes a negative size in a comparison of shared bytes.
@@ -57,10 +62,6 @@ set_property(SOURCE lab/byzantine/certificate_forger.cc PROPERTY COMPILE_OPTIONS
 set_property(SOURCE lab/byzantine/certificate_forger.cc PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
 # Beast's headers are slow to compile, so changes to the rest of the folder do not include them.
 parley_skip_standard_headers(host/http/http_parser.cc)
-
-# The Redis port: the sockets, and the protocol without them.
-parley_add_library(parley_resp_port kv/port LIBRARIES parley_resp parley_driver)
-parley_add_library(parley_resp kv PURE LIBRARIES parley_service)
 
 # The store suite simulates crashes on real directories. The rest of the lab is pure.
 parley_add_library(parley_store_suite lab/conformance/disk LIBRARIES parley_kernel parley_lab)
@@ -109,11 +110,7 @@ set_property(SOURCE parley/monitor/embedded_sources.cc PROPERTY SKIP_UNITY_BUILD
 add_custom_target(generated_headers DEPENDS ${embedded})
 add_dependencies(generated_headers parley_api_digest)
 include(host/dashboard/embed_page.cmake)
-include(lang_module/module.cmake)
-
-# From a deployment file to a running host, for the command and for parley::node.
-parley_add_library(parley_opening startup LIBRARIES parley_resp_port fmt::fmt)
-parley_set_optimization(parley_opening ${PARLEY_LESS_OPTIMIZED})
+include(lang/module/module.cmake)
 
 parley_add_library(parley_simulation parley/campaign LIBRARIES parley_host parley_lab parley_opening)
 parley_add_library(parley_traces parley/traces LIBRARIES parley_host parley_lab)
@@ -155,5 +152,3 @@ foreach(target parley parley_node parley_command parley_language)
   parley_set_optimization(${target} ${PARLEY_LESS_OPTIMIZED})
 endforeach()
 # Plugins carry their own copies of what they use; nothing is exported to them.
-
-add_subdirectory(demo)

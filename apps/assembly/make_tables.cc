@@ -8,18 +8,18 @@
 #include "apps/assembly/node_roles.h"
 #include "apps/assembly/numbering.h"
 #include "apps/assembly/role_engines.h"
-#include "apps/assembly/routing/stage_router.h"
 #include "apps/assembly/runners/role_runner.h"
-#include "apps/handover/handover_object.h"
-#include "apps/handover/part_route.h"
-#include "apps/history/history_exchange.h"
+#include "apps/checkers/trace/config_codec.h"
+#include "apps/service/handover/handover_object.h"
+#include "apps/service/handover/part_route.h"
 #include "apps/service/partitions/session_partitions.h"
-#include "apps/trace/config_codec.h"
 #include "core/api/configuration.h"
 #include "core/base/digest.h"
 #include "core/kernel/clock_drift.h"
 #include "core/kernel/dapp_factory.h"
 #include "core/kernel/loss_ports.h"
+#include "core/kernel/recovery/history_exchange.h"
+#include "core/kernel/routing/stage_router.h"
 #include "core/kernel/wires.h"
 #include "core/objects/engine.h"
 #include "core/pool/role_machine.h"
@@ -27,6 +27,15 @@
 
 namespace parley {
 namespace {
+
+const ReplicaReporter* backend_reporter(const Machine& machine) {
+  const auto* engine = dynamic_cast<const ObjectEngine*>(&machine);
+  return engine == nullptr ? nullptr : dynamic_cast<const ReplicaReporter*>(&engine->backend());
+}
+
+std::unique_ptr<Router> make_router(const Tables& tables, PrincipalId self, RouterOutlet& outlet) {
+  return routing::make_stage_router(tables, self, outlet, backend_reporter);
+}
 
 Error missing(std::string_view kind, const std::string& name, const std::string& user) {
   if (kind == "object" && name == "application") {
@@ -110,7 +119,7 @@ class TablesBuilder {
     tables_->observer = hooks.observer;
     tables_->compression = zstd_compression();
     tables_->make_history_check = histories::make_history_exchange;
-    tables_->make_router = routing::make_stage_router;
+    tables_->make_router = make_router;
     tables_->seal_domain = SealDomain{deployment.name, deployment.key_epoch};
   }
 

@@ -7,7 +7,6 @@
 
 #include "apps/assembly/engine_of_program.h"
 #include "apps/assembly/reload_rules.h"
-#include "apps/dapp/notes.h"
 #include "apps/lab/ado/target.h"
 #include "apps/lab/apply/step_faults.h"
 #include "apps/lab/byzantine/targets.h"
@@ -21,6 +20,7 @@
 #include "apps/lab/world/simulated_hosts.h"
 #include "apps/lab/world/storage_faults.h"
 #include "apps/lab/world/workload.h"
+#include "apps/lang/dapp/notes.h"
 #include "apps/service/capabilities.h"
 #include "core/kernel/kernel_notes.h"
 #include "core/objects/engine_notes.h"

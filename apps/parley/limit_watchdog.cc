@@ -13,7 +13,7 @@
 
 #include "apps/host/os/heap.h"
 #include "apps/host/os/memory_limits.h"
-#include "apps/startup/exit_codes.h"
+#include "apps/host/startup/exit_codes.h"
 #include "core/base/assert.h"
 
 namespace parley {

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/service/handovers.h"
 
-#include "apps/handover/handover_object.h"
-#include "apps/handover/part_route.h"
 #include "apps/service/encoded_call.h"
 #include "apps/service/gateway_rules.h"
+#include "apps/service/handover/handover_object.h"
+#include "apps/service/handover/part_route.h"
 #include "apps/service/object_service.h"
 #include "core/objects/diversion.h"
 #include "core/objects/engine.h"

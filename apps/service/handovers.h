@@ -8,7 +8,7 @@
 #include <deque>
 #include <map>
 
-#include "apps/handover/mover.h"
+#include "apps/service/handover/mover.h"
 #include "apps/service/service_driver.h"
 #include "core/api/event_source.h"
 #include "core/api/object.h"

@@ -10,8 +10,8 @@
 #include <optional>
 #include <string>
 
-#include "apps/handover/options.h"
 #include "apps/service/agreed_clock.h"
+#include "apps/service/handover/options.h"
 #include "core/api/machine.h"
 #include "core/api/membership.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The code of a deployed DApp, as far as the tables need it. apps/dapp implements it, so neither
-// the kernel nor the assembly depends on the .ado language.
+// The code of a deployed DApp, as far as the tables need it. apps/lang/dapp implements it, so
+// neither the kernel nor the assembly depends on the .ado language.
 #pragma once
 
 #include <memory>

@@ -2,7 +2,7 @@
 //
 // Applies dissemination stages to Sends, and keeps relay paths away from failed nodes. A router
 // only chooses when and along which path a message leaves; the kernel seals and checks it. A node
-// has one while some rule has a stage. The implementation is in apps/assembly/routing.
+// has one while some rule has a stage. The implementation is in core/kernel/routing.
 #pragma once
 
 #include "core/api/disseminator.h"

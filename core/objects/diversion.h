@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The results with which an instance turns a method away during a handover (apps/handover). Plain
-// results have no status byte, so these have a reserved prefix, and a result of the wrapped object
-// that begins with it is escaped.
+// The results with which an instance turns a method away during a handover (apps/service/handover).
+// Plain results have no status byte, so these have a reserved prefix, and a result of the wrapped
+// object that begins with it is escaped.
 #pragma once
 
 #include <string>

@@ -8,7 +8,7 @@ set -euo pipefail
 
 folder=$(mktemp -d)
 mkdir "$folder/tmp"
-TMPDIR=$folder/tmp "$1/apps/demo/kv.sh" --keep-running "$2" >"$folder/output" 2>&1 &
+TMPDIR=$folder/tmp "$1/tests/demo/kv.sh" --keep-running "$2" >"$folder/output" 2>&1 &
 demo=$!
 trap 'kill "$demo" 2>/dev/null && wait "$demo"; cat "$folder/output"; rm -rf "$folder"' EXIT
 

@@ -10,8 +10,8 @@
 
 namespace parley::fuzz {
 
-/// The trace with the lengths and checksums that its parts should have, as apps/trace/trace.h
-/// says, so that whatever else is wrong is looked at.
+/// The trace with the lengths and checksums that its parts should have, as
+/// apps/checkers/trace/trace.h says, so that whatever else is wrong is looked at.
 inline Bytes mended_trace(ByteView trace) {
   constexpr std::size_t before_parts = 9;
   constexpr std::size_t part_head = 12;

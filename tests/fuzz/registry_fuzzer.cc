@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/revision/messages.h"
+#include "apps/control/revision/messages.h"
 #include "tests/fuzz/fuzzer.h"
 
 namespace parley::fuzz {

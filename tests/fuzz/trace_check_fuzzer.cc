@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "apps/checkers/trace/trace.h"
 #include "apps/lang/mommie/compile.h"
 #include "apps/lang/mommie/interpreted_program.h"
 #include "apps/parley/traces/trace_check.h"
-#include "apps/trace/trace.h"
 #include "tests/fuzz/fuzzer.h"
 #include "tests/fuzz/mended_trace.h"
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/trace/trace.h"
+#include "apps/checkers/trace/trace.h"
 
-#include "apps/trace/settings.h"
+#include "apps/checkers/trace/settings.h"
 #include "tests/fuzz/fuzzer.h"
 #include "tests/fuzz/mended_trace.h"
 

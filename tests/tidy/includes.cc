@@ -51,7 +51,7 @@ struct Room {
   std::vector<const char*> may_include;
 };
 
-/// First match wins. A room may always include itself and core/base.
+/// The innermost folder applies. A room may always include itself and core/base.
 const std::vector<Room>& rooms() {
   static const std::vector<Room> table = {
       {"core/base", {}},
@@ -67,23 +67,25 @@ const std::vector<Room>& rooms() {
       {"oracle", {"core/api"}},
       {"apps/text", {"core/text"}},
       {"apps/lang", {"core/api", "core/text", "plugins/kit"}},
-      {"apps/prover", {"core/text", "apps/lang"}},
-      {"apps/trace", {"core/api", "core/kernel"}},
-      {"apps/history", {"core/api", "core/kernel"}},
-      {"apps/handover", {"core/api", "core/objects", "plugins/kit"}},
+      {"apps/lang/prover", {"core/text", "apps/lang"}},
+      {"apps/checkers/trace", {"core/api", "core/kernel"}},
+      {"apps/service/handover", {"core/api", "core/objects", "plugins/kit"}},
       {"apps/service",
-       {"apps/handover", "core/api", "core/kernel", "core/objects", "core/text", "plugins/kit"}},
-      {"apps/checkers", {"core/api", "core/kernel", "core/objects", "core/pool", "apps/trace"}},
-      {"apps/dapp",
-       {"apps/handover", "core/api", "core/kernel", "core/objects", "core/text", "apps/lang"}},
-      {"apps/revision", {"core/api", "core/kernel", "apps/service"}},
+       {"apps/service/handover", "core/api", "core/kernel", "core/objects", "core/text",
+        "plugins/kit"}},
+      {"apps/checkers",
+       {"core/api", "core/kernel", "core/objects", "core/pool", "apps/checkers/trace"}},
+      {"apps/lang/dapp",
+       {"apps/service/handover", "core/api", "core/kernel", "core/objects", "core/text",
+        "apps/lang"}},
+      {"apps/control/revision", {"core/api", "core/kernel", "apps/service"}},
       {"apps/assembly",
        {"core/api", "core/kernel", "core/objects", "core/pool", "plugins/kit", "oracle/hierarchy",
-        "apps/trace", "apps/service", "apps/handover", "apps/history"}},
+        "apps/checkers/trace", "apps/service", "apps/service/handover"}},
       {"apps/lab",
        {"core/api", "core/kernel", "core/objects", "core/pool", "core/text", "oracle/hierarchy",
-        "apps/lang", "apps/assembly", "apps/checkers", "apps/dapp", "apps/trace", "apps/service",
-        "apps/kv", "apps/handover", "apps/revision", "apps/history"}},
+        "apps/lang", "apps/assembly", "apps/checkers", "apps/lang/dapp", "apps/checkers/trace",
+        "apps/service", "apps/kv", "apps/service/handover", "apps/control/revision"}},
       {"apps/host/os", {"core/text"}},
       {"apps/host/http", {"apps/host/os"}},
       {"apps/host/tls", {"core/kernel", "core/text", "apps/host/os", "apps/host/deployment"}},
@@ -95,39 +97,51 @@ const std::vector<Room>& rooms() {
       {"apps/host/dashboard",
        {"core", "apps/host/os", "apps/host/http", "apps/host/links", "apps/host/health"}},
       {"apps/host/storage",
-       {"core", "apps/trace", "apps/service", "oracle/hierarchy", "apps/host/os", "apps/host/keys",
-        "apps/host/deployment"}},
-      {"apps/host/languages", {"core", "apps/trace"}},
+       {"core", "apps/checkers/trace", "apps/service", "oracle/hierarchy", "apps/host/os",
+        "apps/host/keys", "apps/host/deployment"}},
+      {"apps/host/languages", {"core", "apps/checkers/trace"}},
       {"apps/host/deployment", {"core", "apps/service", "apps/host/languages", "apps/host/os"}},
       {"apps/host/guards",
        {"core", "apps/checkers/refinement", "apps/host/languages", "apps/host/os"}},
       // Not apps/host/os: the module would get a second copy of the log and the metrics.
-      {"apps/lang_module",
-       {"core", "apps/lang", "apps/dapp", "apps/checkers", "apps/trace", "apps/host/deployment",
-        "apps/host/languages"}},
+      {"apps/lang/module",
+       {"core", "apps/lang", "apps/lang/dapp", "apps/checkers", "apps/checkers/trace",
+        "apps/host/deployment", "apps/host/languages"}},
       {"apps/host/admin",
        {"core", "apps/service", "apps/host/os", "apps/host/http", "apps/host/keys",
         "apps/host/deployment"}},
       {"apps/host/backup", {"core", "apps/service", "apps/host"}},
       {"apps/host/code", {"core", "apps/service", "apps/host"}},
       {"apps/host/node",
-       {"core", "oracle/hierarchy", "apps/assembly", "apps/trace", "apps/service", "apps/revision",
-        "apps/host", "apps/history"}},
-      {"apps/kv/port", {"core", "apps/service", "apps/kv", "apps/host"}},
+       {"core", "oracle/hierarchy", "apps/assembly", "apps/checkers/trace", "apps/service",
+        "apps/control/revision", "apps/host"}},
+      {"apps/host/redis", {"core", "apps/service", "apps/kv", "apps/host"}},
       {"apps/kv", {"core/api", "core/kernel", "core/objects", "apps/service"}},
-      {"apps/host/revision", {"core", "apps/service", "apps/revision", "apps/host"}},
-      {"apps/startup",
-       {"core", "apps/revision", "apps/assembly", "apps/service", "apps/host", "apps/kv"}},
-      {"apps/demo", {}},
+      {"apps/host/revision", {"core", "apps/service", "apps/control/revision", "apps/host"}},
+      {"apps/host/startup",
+       {"core", "apps/control/revision", "apps/assembly", "apps/service", "apps/host", "apps/kv",
+        "apps/host/redis"}},
       {"apps/libraries/parley", {}},
       {"apps/libraries/client", {"apps/libraries/parley"}},
       {"apps/libraries/node",
-       {"core", "apps/host", "apps/kv", "apps/service", "apps/startup", "apps/libraries/client",
-        "apps/libraries/parley"}},
+       {"core", "apps/host", "apps/kv", "apps/host/redis", "apps/service", "apps/host/startup",
+        "apps/libraries/client", "apps/libraries/parley"}},
       {"apps/parley", {"core", "plugins/kit", "oracle", "apps"}},
+      {"tests/demo", {}},
       {"tests", {"core", "apps", "oracle", "plugins"}},
   };
   return table;
+}
+
+/// Whether the permission to include `folder` extends to `target`. These subfolders are layers of
+/// their own, which a permission for their direct parent does not cover.
+bool covers(std::string_view folder, std::string_view target) {
+  for (const std::string_view layer :
+       {"apps/lang/prover", "apps/lang/dapp", "apps/lang/module", "apps/service/handover",
+        "apps/host/redis", "apps/host/startup"}) {
+    if (within(target, layer) && folder == layer.substr(0, layer.rfind('/'))) return false;
+  }
+  return within(target, folder);
 }
 
 bool may_include(const Source& source, const Room& room, std::string_view target) {
@@ -152,11 +166,9 @@ bool may_include(const Source& source, const Room& room, std::string_view target
     return room.folder == std::string_view("tests") ||
            plugin_folder(target) == plugin_folder(source.path);
   }
-  // The only impure room that is nested in a pure one.
-  if (within(target, "apps/kv/port") && source.is_pure()) return false;
-  if (within(target, room.folder)) return true;
+  if (covers(room.folder, target)) return true;
   for (const char* folder : room.may_include) {
-    if (within(target, folder)) return true;
+    if (covers(folder, target)) return true;
   }
   return false;
 }
@@ -186,9 +198,7 @@ const std::vector<Library>& libraries() {
       {"prometheus/", "prometheus-cpp", {"apps/host/os", "tests"}},
       {"spdlog/", "spdlog", {"apps/host", "tests"}},
       {"CLI/", "CLI11", {"apps/parley", "tests/bench"}},
-      {"fmt/",
-       "fmt",
-       {"apps/host", "apps/kv", "apps/startup", "apps/parley", "apps/demo", "tests"}},
+      {"fmt/", "fmt", {"apps/host", "apps/kv", "apps/parley", "tests"}},
       {"nlohmann/",
        "nlohmann-json",
        {"apps/parley", "apps/kv", "apps/host/dashboard/status_json.cc", "tests"}},
@@ -221,7 +231,8 @@ bool may_meet_the_system(const Source& source, const std::string& target) {
 void check_includes(const Source& source, Findings& findings) {
   const Room* room = nullptr;
   for (const Room& candidate : rooms()) {
-    if (room == nullptr && source.in(candidate.folder)) room = &candidate;
+    if (!source.in(candidate.folder)) continue;
+    if (room == nullptr || within(candidate.folder, room->folder)) room = &candidate;
   }
   if (room == nullptr) {
     if (!source.is_cpp()) return;

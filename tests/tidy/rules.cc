@@ -108,10 +108,13 @@ std::span<const Rule> rules() {
            "apps/unlisted/a.cc", "", "apps/lang/a.cc", ""},
       Rule{"TheHostIncludesNoLanguage", check_includes,                //
            "apps/host/node/a.cc", "#include \"apps/lang/token.h\"\n",  //
-           "apps/lang_module/a.cc", "#include \"apps/lang/token.h\"\n"},
+           "apps/lang/module/a.cc", "#include \"apps/lang/token.h\"\n"},
+      Rule{"ANestedLayerNeedsItsOwnPermission", check_includes,            //
+           "apps/host/node/a.cc", "#include \"apps/host/startup/a.h\"\n",  //
+           "apps/host/startup/a.cc", "#include \"apps/host/node/a.h\"\n"},
       Rule{"TheLanguagesArePure", check_system_headers,     //
            "apps/lang/scanner.cc", "#include <fstream>\n",  //
-           "apps/kv/port/connection.cc", "#include <fstream>\n"},
+           "apps/host/redis/connection.cc", "#include <fstream>\n"},
       Rule{"IncludesStartAtTheRoot", check_includes,  //
            "core/kernel/node.cc", "#include \"node.h\"\n", "core/kernel/node.cc",
            "#include \"core/kernel/node.h\"\n"},

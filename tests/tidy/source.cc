@@ -121,9 +121,8 @@ bool Source::is_pure() const {
                        [this](const char* place) { return in(place); });
   };
   if (in("tests")) return in_any({"tests/models", "tests/experiments", "tests/storms"});
-  return !in_any({"core/loader", "plugins/store", "plugins/component", "apps/host", "apps/kv/port",
-                  "apps/lang_module", "apps/startup", "apps/parley", "apps/demo",
-                  "apps/libraries"});
+  return !in_any({"core/loader", "plugins/store", "plugins/component", "apps/host",
+                  "apps/lang/module", "apps/parley", "apps/libraries"});
 }
 bool Source::in(std::string_view folder) const {
   return path.starts_with(folder) &&

@@ -14,9 +14,9 @@ struct BannedWord {
 };
 
 const std::vector<const char*> everywhere = {"core", "plugins", "apps", "oracle", "tests"};
-const std::vector<const char*> product = {
-    "core",         "plugins",           "apps",        "oracle", "tests/torture",
-    "tests/models", "tests/experiments", "tests/storms"};
+const std::vector<const char*> product = {"core",         "plugins",           "apps",
+                                          "oracle",       "tests/torture",     "tests/demo",
+                                          "tests/models", "tests/experiments", "tests/storms"};
 /// Stores and components make system calls, but have no clock, thread or console either.
 const std::vector<const char*> pure = {
     "core/base", "core/api",  "core/kernel",  "core/objects",      "core/pool",     "core/text",
@@ -71,7 +71,7 @@ const std::vector<BannedWord>& banned_words() {
 
 bool applies(const BannedWord& word, const Source& source) {
   // The only impure folder that is nested in a pure one.
-  if (word.in == pure && source.in("apps/kv/port")) return false;
+  if (word.in == pure && source.in("apps/lang/module")) return false;
   for (const char* place : word.except) {
     if (source.in(place)) return false;
   }

@@ -7,7 +7,7 @@
 #include <sstream>
 #include <thread>
 
-#include "apps/startup/exit_codes.h"
+#include "apps/host/startup/exit_codes.h"
 #include "tests/torture/lasting_clients.h"
 #include "tests/torture/workload.h"
 

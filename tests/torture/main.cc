@@ -12,7 +12,7 @@
 #include <atomic>
 #include <filesystem>
 
-#include "apps/startup/exit_codes.h"
+#include "apps/host/startup/exit_codes.h"
 #include "core/text/text.h"
 #include "tests/torture/backend_tour.h"
 #include "tests/torture/cluster.h"

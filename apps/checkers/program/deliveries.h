@@ -8,7 +8,7 @@
 #include <span>
 #include <vector>
 
-#include "apps/trace/trace.h"
+#include "apps/checkers/trace/trace.h"
 #include "core/base/limits.h"
 #include "core/kernel/kernel_notes.h"
 #include "core/kernel/node.h"

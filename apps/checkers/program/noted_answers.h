@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/trace/trace.h"
+#include "apps/checkers/trace/trace.h"
 #include "core/api/component.h"
 #include "core/pool/fired_detail.h"
 

@@ -14,7 +14,7 @@
 #include <vector>
 
 #include "apps/checkers/program/noted_answers.h"
-#include "apps/trace/trace.h"
+#include "apps/checkers/trace/trace.h"
 #include "core/api/program.h"
 #include "core/kernel/node.h"
 #include "core/pool/role_machine.h"

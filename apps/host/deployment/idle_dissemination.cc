@@ -196,7 +196,7 @@ class IdleSettings {
     return why_stage_is_too_wide(stage, recipients);
   }
 
-  /// Follows the choice of stages in apps/assembly/routing.
+  /// Follows the choice of stages in core/kernel/routing.
   std::string why_stage_is_skipped(const DisseminationRule& rule, const DisseminationStage& stage,
                                    const MessageSource& source) const {
     const auto applies = [&](const DisseminationStage& one) {

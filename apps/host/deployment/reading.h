@@ -2,7 +2,7 @@
 //
 // The work of reading one deployment file, shared by the sections: where
 // findings go, which names are known, and how a table is read against its
-// fields. Private to this folder and apps/lang_module.
+// fields. Private to this folder and apps/lang/module.
 #pragma once
 
 #include <filesystem>

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Everything that a node asks of the three languages. apps/lang_module implements it. The `parley`
+// Everything that a node asks of the three languages. apps/lang/module implements it. The `parley`
 // command links that code, and a node loads it as lib/parley/languages.so on first use.
 // This interface is not installed: the module must come from the same sources as its host.
 #pragma once

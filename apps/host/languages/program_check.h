@@ -7,7 +7,7 @@
 #include <span>
 #include <string>
 
-#include "apps/trace/trace.h"
+#include "apps/checkers/trace/trace.h"
 #include "core/api/role.h"
 
 namespace parley {

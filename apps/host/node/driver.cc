@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/checkers/trace/trace.h"
 #include "apps/host/guards/program_guard.h"
 #include "apps/host/guards/refinement_guard.h"
 #include "apps/host/health/heartbeat.h"
@@ -12,7 +13,6 @@
 #include "apps/host/os/log.h"
 #include "apps/host/storage/trace_writer.h"
 #include "apps/service/engine_tick.h"
-#include "apps/trace/trace.h"
 #include "core/base/overloaded.h"
 #include "core/kernel/kernel_notes.h"
 

@@ -3,9 +3,9 @@
 
 #include <fmt/format.h>
 
-#include "apps/history/history_exchange.h"
 #include "apps/host/os/log.h"
 #include "apps/service/member_changer.h"
+#include "core/kernel/recovery/history_exchange.h"
 
 namespace parley {
 namespace {

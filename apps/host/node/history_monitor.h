@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Logs what a node knows about the histories of its objects (apps/history), and explains why it
-// does not serve one: it may not found a cluster, or its peers hold another history.
+// Logs what a node knows about the histories of its objects (core/kernel/recovery), and explains
+// why it does not serve one: it may not found a cluster, or its peers hold another history.
 #pragma once
 
 #include <map>

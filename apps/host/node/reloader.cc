@@ -5,13 +5,13 @@
 
 #include "apps/assembly/make_tables.h"
 #include "apps/assembly/reload_rules.h"
+#include "apps/checkers/trace/settings.h"
 #include "apps/host/keys/key_epochs.h"
 #include "apps/host/keys/load_keys.h"
 #include "apps/host/keys/proof_keys.h"
 #include "apps/host/node/node_runtime.h"
 #include "apps/host/os/log.h"
 #include "apps/host/storage/cluster_record.h"
-#include "apps/trace/settings.h"
 
 namespace parley {
 namespace {

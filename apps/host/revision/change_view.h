@@ -11,8 +11,8 @@
 // The answer is a ChangeView, or a reason with status 409 (refused) or 503 (unavailable).
 #pragma once
 
-#include "apps/revision/field_codec.h"
-#include "apps/revision/planner.h"
+#include "apps/control/revision/field_codec.h"
+#include "apps/control/revision/planner.h"
 
 namespace parley::revision {
 

@@ -6,9 +6,9 @@
 
 #include <filesystem>
 
+#include "apps/control/revision/field_codec.h"
 #include "apps/host/deployment/read_deployment.h"
 #include "apps/host/deployment/toml_tree.h"
-#include "apps/revision/field_codec.h"
 
 namespace parley::revision {
 

@@ -1,11 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/revision/revision_fetch.h"
 
+#include "apps/control/revision/registry.h"
 #include "apps/host/keys/certificate_files.h"
 #include "apps/host/keys/load_keys.h"
 #include "apps/host/os/entropy.h"
 #include "apps/host/revision/registry_frames.h"
-#include "apps/revision/registry.h"
 
 namespace parley::revision {
 namespace {

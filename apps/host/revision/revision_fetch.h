@@ -3,7 +3,7 @@
 // Fetches the cluster's revision for a node that has not booted. It opens only the node's links.
 #pragma once
 
-#include "apps/revision/revision.h"
+#include "apps/control/revision/revision.h"
 #include "core/base/result.h"
 #include "core/kernel/tables.h"
 

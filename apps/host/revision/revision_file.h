@@ -6,7 +6,7 @@
 
 #include <filesystem>
 
-#include "apps/revision/messages.h"
+#include "apps/control/revision/messages.h"
 #include "core/base/result.h"
 
 namespace parley::revision {

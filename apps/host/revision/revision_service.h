@@ -6,10 +6,10 @@
 
 #include <filesystem>
 
+#include "apps/control/revision/reconciler.h"
 #include "apps/host/http/http_listener.h"
 #include "apps/host/revision/change_view.h"
 #include "apps/host/revision/revision_source.h"
-#include "apps/revision/reconciler.h"
 
 namespace parley {
 class Links;

@@ -4,8 +4,8 @@
 // functions block, and run on the host's thread.
 #pragma once
 
+#include "apps/control/revision/planner.h"
 #include "apps/host/node/reloader.h"
-#include "apps/revision/planner.h"
 
 namespace parley::revision {
 

@@ -4,9 +4,9 @@
 #include <fstream>
 #include <sstream>
 
+#include "apps/checkers/trace/config_codec.h"
 #include "apps/host/deployment/default_config.h"
 #include "apps/host/os/replace_file.h"
-#include "apps/trace/config_codec.h"
 #include "core/base/digest.h"
 
 namespace parley {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A node's trace file, in the format of apps/trace/trace.h. Buffered: a killed
+// A node's trace file, in the format of apps/checkers/trace/trace.h. Buffered: a killed
 // process loses its last second. Each life of a node is a file of its own; the
 // file of an earlier life is renamed, not overwritten.
 #pragma once
@@ -9,8 +9,8 @@
 #include <memory>
 #include <string>
 
+#include "apps/checkers/trace/trace.h"
 #include "apps/host/os/steady_clock.h"
-#include "apps/trace/trace.h"
 #include "core/base/result.h"
 
 namespace parley {

@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
-#include "apps/dapp/notes.h"
 #include "apps/lab/example_methods.h"
 #include "apps/lab/world/workload.h"
+#include "apps/lang/dapp/notes.h"
 
 namespace parley {
 namespace {

@@ -7,7 +7,7 @@
 #include <queue>
 #include <tuple>
 
-#include "apps/dapp/transition.h"
+#include "apps/lang/dapp/transition.h"
 #include "apps/lang/mommie/walk.h"
 
 namespace parley {

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "apps/dapp/notes.h"
+#include "apps/lang/dapp/notes.h"
 #include "apps/lang/mommie/encode.h"
 #include "apps/lang/mommie/evaluate.h"
 #include "apps/lang/mommie/walk.h"

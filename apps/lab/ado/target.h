@@ -7,9 +7,9 @@
 #include <string>
 #include <vector>
 
-#include "apps/dapp/code.h"
 #include "apps/lab/plan.h"
 #include "apps/lang/ado/object.h"
+#include "apps/lang/dapp/code.h"
 #include "core/kernel/tables.h"
 
 namespace parley {

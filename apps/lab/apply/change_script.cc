@@ -2,9 +2,9 @@
 #include "apps/lab/apply/change_script.h"
 
 #include "apps/assembly/reload_rules.h"
+#include "apps/control/revision/electorate.h"
 #include "apps/lab/redis/redis_workload.h"
 #include "apps/lab/world/workload.h"
-#include "apps/revision/electorate.h"
 
 namespace parley::changes {
 namespace {

@@ -5,9 +5,9 @@
 // instances a run will have. A script is immutable, and all runs share it.
 #pragma once
 
+#include "apps/control/revision/planner.h"
 #include "apps/lab/apply/revision_tables.h"
 #include "apps/lab/plan.h"
-#include "apps/revision/planner.h"
 
 namespace parley::changes {
 

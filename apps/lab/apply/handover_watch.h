@@ -8,9 +8,9 @@
 
 #include "apps/checkers/invariants.h"
 #include "apps/checkers/refinement/decided_state.h"
-#include "apps/handover/handover_object.h"
+#include "apps/control/revision/revision.h"
 #include "apps/lab/check_tally.h"
-#include "apps/revision/revision.h"
+#include "apps/service/handover/handover_object.h"
 
 namespace parley::changes {
 

@@ -2,7 +2,7 @@
 #include "apps/lab/apply/revision_tables.h"
 
 #include "apps/assembly/make_tables.h"
-#include "apps/handover/handover_object.h"
+#include "apps/service/handover/handover_object.h"
 
 namespace parley::changes {
 

@@ -4,9 +4,9 @@
 // this class must outlive the world.
 #pragma once
 
-#include "apps/handover/options.h"
+#include "apps/control/revision/compose.h"
 #include "apps/lab/world/rollout.h"
-#include "apps/revision/compose.h"
+#include "apps/service/handover/options.h"
 
 namespace parley::changes {
 

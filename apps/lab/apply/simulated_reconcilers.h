@@ -5,10 +5,10 @@
 // service. It also starts and ends the nodes' SimulatedHosts.
 #pragma once
 
+#include "apps/control/revision/planner.h"
+#include "apps/control/revision/reconciler.h"
 #include "apps/lab/apply/revision_tables.h"
 #include "apps/lab/world/simulated_hosts.h"
-#include "apps/revision/planner.h"
-#include "apps/revision/reconciler.h"
 
 namespace parley::changes {
 

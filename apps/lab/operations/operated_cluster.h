@@ -4,12 +4,12 @@
 // questions that they ask about its nodes.
 #pragma once
 
-#include "apps/history/history_exchange.h"
 #include "apps/lab/simulate.h"
 #include "apps/lab/world/simulated_hosts.h"
 #include "apps/lab/world/storage_faults.h"
 #include "apps/service/object_status.h"
 #include "core/api/replica_status.h"
+#include "core/kernel/recovery/history_exchange.h"
 
 namespace parley::operations {
 

@@ -6,7 +6,7 @@
 
 #include <memory>
 
-#include "apps/trace/trace.h"
+#include "apps/checkers/trace/trace.h"
 #include "core/kernel/node.h"
 
 namespace parley {

@@ -6,7 +6,7 @@
 
 #include <span>
 
-#include "apps/trace/trace.h"
+#include "apps/checkers/trace/trace.h"
 #include "core/kernel/catalogue.h"
 #include "core/kernel/node.h"
 

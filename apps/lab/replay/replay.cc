@@ -4,10 +4,10 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/checkers/trace/settings.h"
 #include "apps/lab/replay/earlier_release.h"
 #include "apps/lab/replay/recorded_components.h"
 #include "apps/text/quantity.h"
-#include "apps/trace/settings.h"
 #include "core/base/overloaded.h"
 
 namespace parley {

@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/trace/trace.h"
+#include "apps/checkers/trace/trace.h"
 #include "core/kernel/node.h"
 #include "core/kernel/tables.h"
 
@@ -34,7 +34,8 @@ struct ReplayReport {
   std::optional<ReplayDifference> difference{};
 };
 
-/// Makes the tables and keys for the settings that a trace recorded (apps/trace/settings.h).
+/// Makes the tables and keys for the settings that a trace recorded
+/// (apps/checkers/trace/settings.h).
 using ResolveSettings = std::function<Result<Reload>(PrincipalId node, ByteView settings)>;
 
 /// One life of one node, lived again step by step.

@@ -3,10 +3,10 @@
 
 #include <algorithm>
 
-#include "apps/dapp/notes.h"
 #include "apps/lab/ado/target.h"
 #include "apps/lab/world/simulated_hosts.h"
 #include "apps/lab/world/workload.h"
+#include "apps/lang/dapp/notes.h"
 
 namespace parley {
 namespace {

@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "apps/assembly/reload_rules.h"
-#include "apps/trace/settings.h"
+#include "apps/checkers/trace/settings.h"
 
 namespace parley {
 

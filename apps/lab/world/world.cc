@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "apps/trace/trace.h"
+#include "apps/checkers/trace/trace.h"
 #include "core/base/overloaded.h"
 
 namespace parley {

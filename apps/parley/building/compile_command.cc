@@ -10,6 +10,8 @@
 #include <sstream>
 
 #include "apps/host/deployment/text_file.h"
+#include "apps/host/startup/failure.h"
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/lang/ado/compile.h"
 #include "apps/lang/ado/cpp/cpp.h"
 #include "apps/lang/language.h"
@@ -20,8 +22,6 @@
 #include "apps/parley/building/plugin_build.h"
 #include "apps/parley/language/source_file.h"
 #include "apps/parley/progress_line.h"
-#include "apps/startup/failure.h"
-#include "apps/startup/opened_deployment.h"
 #include "core/text/text.h"
 
 namespace parley {

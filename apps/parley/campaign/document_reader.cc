@@ -3,7 +3,7 @@
 
 #include <mutex>
 
-#include "apps/startup/opened_deployment.h"
+#include "apps/host/startup/opened_deployment.h"
 
 namespace parley {
 

@@ -6,7 +6,7 @@
 
 #include <filesystem>
 
-#include "apps/revision/compose.h"
+#include "apps/control/revision/compose.h"
 
 namespace parley {
 

@@ -3,8 +3,8 @@
 
 #include <fstream>
 
-#include "apps/trace/settings.h"
-#include "apps/trace/trace.h"
+#include "apps/checkers/trace/settings.h"
+#include "apps/checkers/trace/trace.h"
 
 namespace parley {
 

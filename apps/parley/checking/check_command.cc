@@ -7,6 +7,8 @@
 #include <memory>
 
 #include "apps/host/deployment/text_file.h"
+#include "apps/host/startup/failure.h"
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/lab/check/application.h"
 #include "apps/lab/check/assumptions.h"
 #include "apps/lab/check/bounds_text.h"
@@ -18,8 +20,6 @@
 #include "apps/parley/checking/test_runner.h"
 #include "apps/parley/language/source_file.h"
 #include "apps/parley/limit_watchdog.h"
-#include "apps/startup/failure.h"
-#include "apps/startup/opened_deployment.h"
 #include "apps/text/suggestion.h"
 
 namespace parley {

@@ -8,10 +8,10 @@
 #include <cstdio>
 #include <map>
 
+#include "apps/host/startup/failure.h"
 #include "apps/lang/joined_files.h"
 #include "apps/parley/checking/check_report.h"
 #include "apps/parley/checking/program_mutants.h"
-#include "apps/startup/failure.h"
 #include "apps/text/json_writer.h"
 #include "core/text/text.h"
 

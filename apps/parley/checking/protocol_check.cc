@@ -4,12 +4,12 @@
 #include <fmt/core.h>
 
 #include "apps/host/deployment/text_file.h"
+#include "apps/host/startup/failure.h"
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/lab/hierarchy_check/search.h"
 #include "apps/lang/properties/compile.h"
 #include "apps/parley/checking/test_runner.h"
 #include "apps/parley/language/source_file.h"
-#include "apps/startup/failure.h"
-#include "apps/startup/opened_deployment.h"
 #include "apps/text/suggestion.h"
 
 namespace parley {

@@ -7,10 +7,10 @@
 #include <filesystem>
 #include <fstream>
 
+#include "apps/host/startup/failure.h"
 #include "apps/parley/checking/second_thread.h"
 #include "apps/parley/exploration/search_watch.h"
 #include "apps/parley/limit_watchdog.h"
-#include "apps/startup/failure.h"
 
 namespace parley {
 namespace {

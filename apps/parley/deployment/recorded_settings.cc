@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "apps/assembly/make_tables.h"
+#include "apps/checkers/trace/settings.h"
 #include "apps/host/keys/key_plan.h"
 #include "apps/host/keys/load_keys.h"
 #include "apps/lab/world/rollout.h"
-#include "apps/trace/settings.h"
 
 namespace parley {
 namespace {

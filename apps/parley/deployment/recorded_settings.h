@@ -7,8 +7,8 @@
 #include <filesystem>
 #include <vector>
 
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/lab/replay/replay.h"
-#include "apps/startup/opened_deployment.h"
 
 namespace parley {
 

@@ -7,8 +7,8 @@
 #include <string>
 #include <vector>
 
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/parley/traces/traced_invariants.h"
-#include "apps/startup/opened_deployment.h"
 #include "apps/text/json_writer.h"
 
 namespace parley {

@@ -6,8 +6,8 @@
 #include <filesystem>
 #include <vector>
 
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/lab/replay_together.h"
-#include "apps/startup/opened_deployment.h"
 
 namespace parley {
 

@@ -7,14 +7,14 @@
 #include <fstream>
 #include <optional>
 
+#include "apps/host/startup/failure.h"
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/lab/example_methods.h"
 #include "apps/lab/world/program_checks.h"
 #include "apps/parley/exploration/explore_report.h"
 #include "apps/parley/exploration/program_inputs.h"
 #include "apps/parley/exploration/search_watch.h"
 #include "apps/parley/limit_watchdog.h"
-#include "apps/startup/failure.h"
-#include "apps/startup/opened_deployment.h"
 #include "apps/text/quantity.h"
 #include "core/kernel/dapp_factory.h"
 #include "core/loader/sha256.h"

@@ -11,11 +11,11 @@
 #include <optional>
 #include <set>
 
+#include "apps/host/startup/failure.h"
 #include "apps/lab/history/check.h"
 #include "apps/parley/history/verify_report.h"
 #include "apps/parley/limit_watchdog.h"
 #include "apps/parley/progress_line.h"
-#include "apps/startup/failure.h"
 #include "apps/text/suggestion.h"
 
 namespace parley {

@@ -12,10 +12,10 @@
 #include <utility>
 
 #include "apps/host/deployment/text_file.h"
+#include "apps/host/startup/exit_codes.h"
 #include "apps/lang/mommie/imports.h"
 #include "apps/parley/progress_line.h"
 #include "apps/parley/traces/trace_check.h"
-#include "apps/startup/exit_codes.h"
 #include "apps/text/json_writer.h"
 #include "apps/text/quantity.h"
 #include "core/text/text.h"

@@ -13,8 +13,8 @@
 
 #include "apps/host/http/http_client.h"
 #include "apps/host/os/steady_clock.h"
+#include "apps/host/startup/exit_codes.h"
 #include "apps/parley/matrix/loopback.h"
-#include "apps/startup/exit_codes.h"
 
 namespace parley::matrix {
 

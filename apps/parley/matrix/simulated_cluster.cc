@@ -3,8 +3,9 @@
 
 #include "apps/assembly/make_tables.h"
 #include "apps/assembly/reload_rules.h"
+#include "apps/host/redis/client_buffers.h"
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/host/storage/data_loss.h"
-#include "apps/kv/port/client_buffers.h"
 #include "apps/lab/matrix/scenario_run.h"
 #include "apps/lab/redis/simulated_port.h"
 #include "apps/lab/world/lost_records.h"
@@ -13,7 +14,6 @@
 #include "apps/parley/matrix/simulated_commands.h"
 #include "apps/parley/matrix/simulated_health.h"
 #include "apps/service/resp_settings.h"
-#include "apps/startup/opened_deployment.h"
 #include "core/kernel/recovery/guard.h"
 #include "core/loader/sha256.h"
 

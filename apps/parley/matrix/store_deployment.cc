@@ -6,8 +6,8 @@
 #include <fstream>
 #include <sstream>
 
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/parley/matrix/suite.h"
-#include "apps/startup/opened_deployment.h"
 #include "apps/text/json_writer.h"
 
 namespace parley::matrix {

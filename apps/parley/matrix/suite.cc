@@ -8,12 +8,12 @@
 #include <fstream>
 #include <thread>
 
+#include "apps/host/startup/exit_codes.h"
 #include "apps/parley/matrix/process_cluster.h"
 #include "apps/parley/matrix/simulated_cluster.h"
 #include "apps/parley/objects/interruption.h"
 #include "apps/parley/plugins/child.h"
 #include "apps/parley/progress_line.h"
-#include "apps/startup/exit_codes.h"
 
 namespace parley::matrix {
 namespace {

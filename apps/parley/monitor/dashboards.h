@@ -4,7 +4,7 @@
 // that cannot have data, and one dashboard for each program and each backend written in MOMMIE.
 #pragma once
 
-#include "apps/startup/opened_deployment.h"
+#include "apps/host/startup/opened_deployment.h"
 
 namespace parley {
 

@@ -13,11 +13,11 @@
 
 #include "apps/host/admin/admin_socket.h"
 #include "apps/host/http/http_client.h"
+#include "apps/host/startup/failure.h"
 #include "apps/parley/monitor/monitoring_files.h"
 #include "apps/parley/monitor/page_server.h"
 #include "apps/parley/monitor/prometheus_server.h"
 #include "apps/parley/server/status_query.h"
-#include "apps/startup/failure.h"
 #include "core/text/text.h"
 
 namespace parley {

@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/startup/opened_deployment.h"
+#include "apps/host/startup/opened_deployment.h"
 
 namespace parley {
 

@@ -4,8 +4,8 @@
 // too. A hand-written plugin gets panels for the notes and outputs that it declares.
 #pragma once
 
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/parley/monitor/panel.h"
-#include "apps/startup/opened_deployment.h"
 
 namespace parley {
 

@@ -9,9 +9,9 @@
 
 #include "apps/host/deployment/address.h"
 #include "apps/host/deployment/secret_file.h"
+#include "apps/host/startup/failure.h"
 #include "apps/libraries/parley/client.h"
 #include "apps/service/resp_settings.h"
-#include "apps/startup/failure.h"
 #include "apps/text/json_writer.h"
 #include "apps/text/units.h"
 #include "core/api/call.h"

@@ -9,12 +9,12 @@
 #include <algorithm>
 #include <variant>
 
+#include "apps/host/startup/failure.h"
+#include "apps/host/startup/local_nodes.h"
 #include "apps/parley/objects/object_client.h"
 #include "apps/parley/objects/object_commands.h"
 #include "apps/parley/objects/rdb_converter.h"
 #include "apps/parley/stores/node_directory.h"
-#include "apps/startup/failure.h"
-#include "apps/startup/local_nodes.h"
 #include "apps/text/suggestion.h"
 
 namespace parley {

@@ -6,10 +6,10 @@
 #include <fstream>
 #include <regex>
 
+#include "apps/host/startup/failure.h"
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/parley/deployment/recorded_settings.h"
 #include "apps/parley/deployment/replayed_trace.h"
-#include "apps/startup/failure.h"
-#include "apps/startup/opened_deployment.h"
 #include "apps/text/quantity.h"
 
 namespace parley {

@@ -7,10 +7,10 @@
 #include <fstream>
 #include <nlohmann/json.hpp>
 
+#include "apps/host/startup/failure.h"
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/parley/objects/object_client.h"
 #include "apps/parley/oracle/map_drawing.h"
-#include "apps/startup/failure.h"
-#include "apps/startup/opened_deployment.h"
 #include "apps/text/quantity.h"
 #include "apps/text/suggestion.h"
 #include "core/api/agents_program.h"

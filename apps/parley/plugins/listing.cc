@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <array>
 
-#include "apps/startup/exit_codes.h"
+#include "apps/host/startup/exit_codes.h"
 #include "apps/text/json_writer.h"
 #include "core/base/digest.h"
 #include "core/loader/loader.h"

@@ -13,11 +13,11 @@
 #include "apps/host/keys/key_epochs.h"
 #include "apps/host/keys/key_plan.h"
 #include "apps/host/keys/load_keys.h"
+#include "apps/host/startup/failure.h"
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/lang/mommie/compile.h"
 #include "apps/lang/mommie/encode.h"
 #include "apps/lang/mommie/words.h"
-#include "apps/startup/failure.h"
-#include "apps/startup/opened_deployment.h"
 #include "apps/text/json_writer.h"
 #include "core/kernel/evidence.h"
 

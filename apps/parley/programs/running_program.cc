@@ -11,9 +11,9 @@
 #include <optional>
 
 #include "apps/host/admin/admin_client.h"
+#include "apps/host/startup/failure.h"
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/parley/objects/object_client.h"
-#include "apps/startup/failure.h"
-#include "apps/startup/opened_deployment.h"
 #include "apps/text/json_writer.h"
 #include "apps/text/suggestion.h"
 #include "core/base/digest.h"

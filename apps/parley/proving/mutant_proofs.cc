@@ -5,10 +5,10 @@
 
 #include <cstdio>
 
+#include "apps/host/startup/failure.h"
 #include "apps/lang/joined_files.h"
 #include "apps/parley/checking/program_mutants.h"
 #include "apps/parley/proving/z3_process.h"
-#include "apps/startup/failure.h"
 #include "apps/text/json_writer.h"
 #include "core/text/text.h"
 

@@ -4,7 +4,7 @@
 // was assumed and which properties the verdict does not cover.
 #pragma once
 
-#include "apps/prover/prover.h"
+#include "apps/lang/prover/prover.h"
 
 namespace parley {
 

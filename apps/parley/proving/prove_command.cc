@@ -8,6 +8,8 @@
 #include <fstream>
 
 #include "apps/host/deployment/text_file.h"
+#include "apps/host/startup/failure.h"
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/lang/language.h"
 #include "apps/lang/mommie/compile.h"
 #include "apps/parley/language/source_file.h"
@@ -15,8 +17,6 @@
 #include "apps/parley/proving/mutant_proofs.h"
 #include "apps/parley/proving/proof_report.h"
 #include "apps/parley/proving/z3_process.h"
-#include "apps/startup/failure.h"
-#include "apps/startup/opened_deployment.h"
 #include "apps/text/suggestion.h"
 #include "core/text/text.h"
 

@@ -5,10 +5,10 @@
 
 #include "apps/host/deployment/text_file.h"
 #include "apps/host/revision/document.h"
+#include "apps/host/startup/failure.h"
+#include "apps/host/startup/local_nodes.h"
 #include "apps/parley/server/change_client.h"
 #include "apps/parley/verbs/verb.h"
-#include "apps/startup/failure.h"
-#include "apps/startup/local_nodes.h"
 #include "apps/text/json_writer.h"
 #include "apps/text/units.h"
 

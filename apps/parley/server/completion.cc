@@ -8,8 +8,8 @@
 #include <string>
 #include <vector>
 
+#include "apps/host/startup/exit_codes.h"
 #include "apps/parley/verbs/verb.h"
-#include "apps/startup/exit_codes.h"
 
 namespace parley::verbs {
 namespace {

@@ -7,9 +7,9 @@
 #include <filesystem>
 
 #include "apps/host/deployment/text_file.h"
+#include "apps/host/startup/failure.h"
 #include "apps/parley/server/starter_deployment.h"
 #include "apps/parley/verbs/verb.h"
-#include "apps/startup/failure.h"
 
 namespace parley::verbs {
 namespace {

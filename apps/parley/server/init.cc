@@ -9,10 +9,10 @@
 #include "apps/host/keys/key_file.h"
 #include "apps/host/keys/system_entropy.h"
 #include "apps/host/os/replace_file.h"
+#include "apps/host/startup/failure.h"
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/parley/server/starter_deployment.h"
 #include "apps/parley/verbs/verb.h"
-#include "apps/startup/failure.h"
-#include "apps/startup/opened_deployment.h"
 #include "core/base/digest.h"
 #include "core/text/text.h"
 

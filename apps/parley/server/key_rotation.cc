@@ -16,8 +16,8 @@
 #include "apps/host/keys/list_keys.h"
 #include "apps/host/keys/proof_keys.h"
 #include "apps/host/keys/set_key_epoch.h"
+#include "apps/host/startup/failure.h"
 #include "apps/parley/server/reload_client.h"
-#include "apps/startup/failure.h"
 #include "apps/text/quantity.h"
 #include "core/text/text.h"
 

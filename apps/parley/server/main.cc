@@ -9,9 +9,9 @@
 #include <utility>
 #include <vector>
 
+#include "apps/host/startup/exit_codes.h"
 #include "apps/parley/server/default_deployment.h"
 #include "apps/parley/verbs/verb.h"
-#include "apps/startup/exit_codes.h"
 #include "apps/text/suggestion.h"
 #include "parley_version.h"
 

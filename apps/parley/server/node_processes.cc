@@ -9,7 +9,7 @@
 #include <cerrno>
 #include <system_error>
 
-#include "apps/startup/exit_codes.h"
+#include "apps/host/startup/exit_codes.h"
 
 namespace parley {
 

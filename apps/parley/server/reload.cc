@@ -3,10 +3,10 @@
 
 #include <memory>
 
+#include "apps/host/startup/failure.h"
+#include "apps/host/startup/local_nodes.h"
 #include "apps/parley/server/reload_client.h"
 #include "apps/parley/verbs/verb.h"
-#include "apps/startup/failure.h"
-#include "apps/startup/local_nodes.h"
 
 namespace parley::verbs {
 namespace {

@@ -11,7 +11,7 @@
 
 #include "apps/host/admin/admin_socket.h"
 #include "apps/host/http/http_client.h"
-#include "apps/startup/exit_codes.h"
+#include "apps/host/startup/exit_codes.h"
 
 namespace parley {
 namespace {

@@ -5,7 +5,7 @@
 
 #include <vector>
 
-#include "apps/startup/opened_deployment.h"
+#include "apps/host/startup/opened_deployment.h"
 
 namespace parley {
 

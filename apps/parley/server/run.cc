@@ -8,11 +8,11 @@
 #include "apps/host/code/plugin_observer.h"
 #include "apps/host/os/log.h"
 #include "apps/host/os/processor_time.h"
+#include "apps/host/startup/failure.h"
+#include "apps/host/startup/host_setup.h"
+#include "apps/host/startup/local_nodes.h"
+#include "apps/host/startup/running_deployment.h"
 #include "apps/parley/verbs/verb.h"
-#include "apps/startup/failure.h"
-#include "apps/startup/host_setup.h"
-#include "apps/startup/local_nodes.h"
-#include "apps/startup/running_deployment.h"
 
 namespace parley::verbs {
 namespace {

@@ -14,11 +14,11 @@
 #include "apps/host/keys/load_keys.h"
 #include "apps/host/keys/proof_keys.h"
 #include "apps/host/os/socket.h"
+#include "apps/host/redis/resp_port.h"
 #include "apps/host/storage/cluster_record.h"
 #include "apps/host/storage/frozen_marker.h"
 #include "apps/host/storage/stores.h"
 #include "apps/host/storage/trace_writer.h"
-#include "apps/kv/port/resp_port.h"
 
 namespace parley {
 namespace {

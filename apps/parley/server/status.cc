@@ -6,11 +6,11 @@
 #include <thread>
 
 #include "apps/host/dashboard/status_json.h"
+#include "apps/host/startup/exit_codes.h"
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/parley/server/status_query.h"
 #include "apps/parley/server/status_text.h"
 #include "apps/parley/verbs/verb.h"
-#include "apps/startup/exit_codes.h"
-#include "apps/startup/opened_deployment.h"
 
 namespace parley::verbs {
 namespace {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <fmt/core.h>
 
+#include "apps/host/startup/exit_codes.h"
 #include "apps/parley/verbs/verb.h"
-#include "apps/startup/exit_codes.h"
 #include "apps/text/json_writer.h"
 #include "core/api/parley_c_plugin.h"
 #include "core/api/plugin.h"

@@ -10,7 +10,10 @@
 #include <iterator>
 #include <variant>
 
+#include "apps/checkers/trace/trace.h"
 #include "apps/host/os/replace_file.h"
+#include "apps/host/startup/failure.h"
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/lab/apply/change_script.h"
 #include "apps/parley/campaign/campaign.h"
 #include "apps/parley/campaign/document_reader.h"
@@ -20,9 +23,6 @@
 #include "apps/parley/simulation/byzantine_options.h"
 #include "apps/parley/simulation/merge_shards.h"
 #include "apps/parley/simulation/simulate_report.h"
-#include "apps/startup/failure.h"
-#include "apps/startup/opened_deployment.h"
-#include "apps/trace/trace.h"
 #include "core/loader/sha256.h"
 #include "core/text/text.h"
 #include "parley_version.h"

@@ -7,17 +7,17 @@
 #include <cerrno>
 #include <cstring>
 
-#include "apps/handover/handover_object.h"
 #include "apps/host/code/code_record.h"
+#include "apps/host/startup/failure.h"
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/parley/objects/state_file.h"
 #include "apps/parley/stores/node_directory.h"
 #include "apps/parley/stores/salvaged_state.h"
 #include "apps/service/capabilities.h"
+#include "apps/service/handover/handover_object.h"
 #include "apps/service/object_status.h"
 #include "apps/service/partitions/session_partitions.h"
 #include "apps/service/transfer/export_parts.h"
-#include "apps/startup/failure.h"
-#include "apps/startup/opened_deployment.h"
 #include "apps/text/quantity.h"
 #include "apps/text/suggestion.h"
 #include "core/api/recovered_records.h"

@@ -6,10 +6,10 @@
 #include <map>
 #include <nlohmann/json.hpp>
 
+#include "apps/host/startup/failure.h"
 #include "apps/lab/conformance/default_config.h"
 #include "apps/parley/progress_line.h"
 #include "apps/parley/stores/node_directory.h"
-#include "apps/startup/failure.h"
 #include "apps/text/quantity.h"
 #include "core/loader/loader.h"
 

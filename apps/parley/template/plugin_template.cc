@@ -6,7 +6,7 @@
 #include <fstream>
 #include <iterator>
 
-#include "apps/startup/failure.h"
+#include "apps/host/startup/failure.h"
 #include "core/kernel/catalogue.h"
 #include "core/text/text.h"
 #include "parley_c_header.h"

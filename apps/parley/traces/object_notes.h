@@ -9,8 +9,8 @@
 #include <vector>
 
 #include "apps/checkers/invariants.h"
+#include "apps/checkers/trace/trace.h"
 #include "apps/parley/traces/written_steps.h"
-#include "apps/trace/trace.h"
 #include "core/kernel/node.h"
 
 namespace parley {

@@ -9,9 +9,9 @@
 #include <string>
 #include <vector>
 
+#include "apps/checkers/trace/trace.h"
 #include "apps/parley/traces/object_notes.h"
 #include "apps/parley/traces/traced_role.h"
-#include "apps/trace/trace.h"
 #include "core/base/result.h"
 
 namespace parley {

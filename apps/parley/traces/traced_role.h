@@ -12,7 +12,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/lang_module/program_watch.h"
+#include "apps/lang/module/program_watch.h"
 
 namespace parley {
 

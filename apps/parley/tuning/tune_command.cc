@@ -9,6 +9,8 @@
 #include <thread>
 
 #include "apps/host/deployment/text_file.h"
+#include "apps/host/startup/failure.h"
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/lab/tune/mechanism_timing.h"
 #include "apps/parley/progress_line.h"
 #include "apps/parley/tuning/candidates.h"
@@ -17,8 +19,6 @@
 #include "apps/parley/tuning/network_file.h"
 #include "apps/parley/tuning/tune_report.h"
 #include "apps/parley/tuning/workload_options.h"
-#include "apps/startup/failure.h"
-#include "apps/startup/opened_deployment.h"
 #include "core/loader/sha256.h"
 
 namespace parley::tune {

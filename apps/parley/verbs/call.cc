@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <memory>
 
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/parley/objects/call_command.h"
 #include "apps/parley/verbs/verb.h"
-#include "apps/startup/opened_deployment.h"
 
 namespace parley::verbs {
 namespace {

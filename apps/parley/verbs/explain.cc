@@ -5,9 +5,9 @@
 #include <string_view>
 #include <vector>
 
+#include "apps/host/startup/failure.h"
 #include "apps/parley/language/explanation.h"
 #include "apps/parley/verbs/verb.h"
-#include "apps/startup/failure.h"
 #include "apps/text/json_writer.h"
 #include "apps/text/suggestion.h"
 #include "parley_codes.h"

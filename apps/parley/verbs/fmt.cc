@@ -6,11 +6,11 @@
 #include <string>
 #include <vector>
 
+#include "apps/host/startup/failure.h"
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/parley/language/languages.h"
 #include "apps/parley/language/source_file.h"
 #include "apps/parley/verbs/verb.h"
-#include "apps/startup/failure.h"
-#include "apps/startup/opened_deployment.h"
 
 namespace parley::verbs {
 namespace {

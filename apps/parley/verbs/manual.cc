@@ -13,9 +13,9 @@
 #include <utility>
 #include <vector>
 
+#include "apps/host/startup/exit_codes.h"
+#include "apps/host/startup/failure.h"
 #include "apps/parley/verbs/verb.h"
-#include "apps/startup/exit_codes.h"
-#include "apps/startup/failure.h"
 #include "parley_version.h"
 
 namespace parley::verbs {

@@ -1,14 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <fmt/core.h>
 
+#include "apps/host/startup/failure.h"
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/parley/campaign/checks_report.h"
 #include "apps/parley/deployment/recorded_settings.h"
 #include "apps/parley/deployment/replayed_invariants.h"
 #include "apps/parley/deployment/replayed_trace.h"
 #include "apps/parley/progress_line.h"
 #include "apps/parley/verbs/verb.h"
-#include "apps/startup/failure.h"
-#include "apps/startup/opened_deployment.h"
 #include "apps/text/json_writer.h"
 #include "apps/text/quantity.h"
 

@@ -8,6 +8,8 @@
 #include <string>
 
 #include "apps/host/deployment/text_file.h"
+#include "apps/host/startup/failure.h"
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/lab/check/replay.h"
 #include "apps/lang/ado/compile.h"
 #include "apps/lang/ado/model/model.h"
@@ -18,8 +20,6 @@
 #include "apps/lang/properties/tla/tla.h"
 #include "apps/parley/language/source_file.h"
 #include "apps/parley/verbs/verb.h"
-#include "apps/startup/failure.h"
-#include "apps/startup/opened_deployment.h"
 
 namespace parley::verbs {
 namespace {

@@ -4,9 +4,9 @@
 #include <fstream>
 #include <sstream>
 
+#include "apps/host/startup/failure.h"
 #include "apps/lab/replay/replay.h"
 #include "apps/parley/verbs/verb.h"
-#include "apps/startup/failure.h"
 #include "apps/text/json_writer.h"
 #include "core/base/limits.h"
 #include "core/text/text.h"

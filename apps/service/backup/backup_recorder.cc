@@ -6,7 +6,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "apps/handover/methods.h"
+#include "apps/service/handover/methods.h"
 
 namespace parley {
 namespace {

@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "apps/handover/handover_object.h"
+#include "apps/service/handover/handover_object.h"
 #include "core/objects/engine.h"
 
 namespace parley {

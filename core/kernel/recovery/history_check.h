@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The part of the recovery guard that gives each object's history an id, and compares it with
-// those of the peers (docs/operating/histories.md). apps/history implements it. It runs inside the
-// guard's steps, and uses the guard's log, statements and timers.
+// those of the peers (docs/operating/histories.md). history_exchange.h implements it. It runs
+// inside the guard's steps, and uses the guard's log, statements and timers.
 #pragma once
 
 #include <memory>

@@ -15,9 +15,9 @@
 #include <vector>
 
 #include "apps/assembly/make_tables.h"
+#include "apps/checkers/trace/settings.h"
 #include "apps/host/deployment/read_deployment.h"
 #include "apps/lab/world/keys.h"
-#include "apps/trace/settings.h"
 #include "core/base/prng.h"
 #include "core/kernel/kernel_notes.h"
 #include "core/kernel/node.h"

@@ -1,10 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The rules of apps/history, one at a time, on simulated nodes without random faults.
+// The rules for founding a history, one at a time, on simulated nodes without random faults.
 #include <gtest/gtest.h>
 
-#include "apps/history/history_exchange.h"
 #include "apps/lab/world/world.h"
+#include "core/kernel/recovery/history_exchange.h"
 #include "tests/sim/smoke/simulated_deployment.h"
 
 namespace parley::founding_test {

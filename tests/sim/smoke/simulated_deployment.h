@@ -12,7 +12,7 @@
 
 #include "apps/host/deployment/read_deployment.h"
 #include "apps/lab/simulate.h"
-#include "apps/lang_module/deployment/source_plugin.h"
+#include "apps/lang/module/deployment/source_plugin.h"
 #include "core/loader/loader.h"
 #include "core/loader/sha256.h"
 #include "tests/support/directories.h"

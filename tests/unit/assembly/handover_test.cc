@@ -4,8 +4,8 @@
 // replicas, one of which restarts from a snapshot after every method.
 #include <gtest/gtest.h>
 
-#include "apps/handover/handover_object.h"
-#include "apps/handover/mover.h"
+#include "apps/service/handover/handover_object.h"
+#include "apps/service/handover/mover.h"
 #include "core/base/prng.h"
 #include "core/objects/diversion.h"
 #include "core/objects/push_history.h"

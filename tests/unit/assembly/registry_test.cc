@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/revision/registry.h"
+#include "apps/control/revision/registry.h"
 
 #include <gtest/gtest.h>
 

@@ -4,7 +4,7 @@
 // results and snapshots the fixture compares after every command.
 #include <set>
 
-#include "apps/kv/port/client_memory.h"
+#include "apps/host/redis/client_memory.h"
 #include "core/base/prng.h"
 #include "core/objects/session_object.h"
 #include "plugins/kit/backend/log_retention.h"

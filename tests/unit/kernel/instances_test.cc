@@ -9,7 +9,7 @@
 
 #include "apps/assembly/make_tables.h"
 #include "apps/assembly/reload_rules.h"
-#include "apps/trace/settings.h"
+#include "apps/checkers/trace/settings.h"
 #include "core/base/prng.h"
 #include "tests/fixtures/fake_deployment.h"
 

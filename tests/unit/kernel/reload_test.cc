@@ -4,8 +4,8 @@
 #include <gtest/gtest.h>
 
 #include "apps/assembly/make_tables.h"
-#include "apps/trace/settings.h"
-#include "apps/trace/trace.h"
+#include "apps/checkers/trace/settings.h"
+#include "apps/checkers/trace/trace.h"
 #include "tests/fixtures/fake_deployment.h"
 
 namespace parley::reload_test {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/trace/trace.h"
+#include "apps/checkers/trace/trace.h"
 
 #include <gtest/gtest.h>
 

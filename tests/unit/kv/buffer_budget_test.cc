@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/kv/port/buffer_budget.h"
+#include "apps/host/redis/buffer_budget.h"
 
 #include <gtest/gtest.h>
 

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The port with real sockets, on a node whose backend commits whatever is pushed.
-#include "apps/kv/port/resp_port.h"
+#include "apps/host/redis/resp_port.h"
 
 #include <gtest/gtest.h>
 #include <openssl/ssl.h>
@@ -14,7 +14,7 @@
 #include <future>
 
 #include "apps/host/node/host.h"
-#include "apps/kv/port/client_buffers.h"
+#include "apps/host/redis/client_buffers.h"
 #include "apps/service/resp_settings.h"
 #include "tests/fixtures/tls_identity.h"
 #include "tests/unit/host/node/host_fixture.h"

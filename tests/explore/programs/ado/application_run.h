@@ -7,13 +7,13 @@
 
 #include <unistd.h>
 
-#include "apps/dapp/notes.h"
 #include "apps/host/deployment/read_deployment.h"
 #include "apps/lab/ado/target.h"
 #include "apps/lab/simulate.h"
 #include "apps/lab/world/world.h"
+#include "apps/lang/dapp/notes.h"
+#include "apps/lang/module/deployment/source_plugin.h"
 #include "apps/lang/mommie/encode.h"
-#include "apps/lang_module/deployment/source_plugin.h"
 #include "core/api/call.h"
 #include "core/loader/sha256.h"
 #include "core/objects/session_object.h"

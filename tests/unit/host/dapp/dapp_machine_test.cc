@@ -3,8 +3,8 @@
 // The machine alone. The test plays its objects, its timers and the network.
 #include <gtest/gtest.h>
 
-#include "apps/dapp/machine.h"
-#include "apps/dapp/notes.h"
+#include "apps/lang/dapp/machine.h"
+#include "apps/lang/dapp/notes.h"
 #include "core/objects/session_object.h"
 #include "tests/unit/host/dapp/dapp_fixture.h"
 

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Converts between revisions and deployments. During a change, the deployment that a node runs
+// combines the applied file with the nodes, objects and rules that earlier files still supply.
+#pragma once
+
+#include <functional>
+
+#include "apps/assembly/numbering.h"
+#include "apps/control/revision/revision.h"
+#include "core/base/result.h"
+#include "core/kernel/catalogue.h"
+#include "core/kernel/deployment.h"
+
+namespace parley::revision {
+
+struct Contents {
+  Deployment deployment;
+  std::shared_ptr<const Catalogue> catalogue;
+  std::map<std::string, std::string> plugins{};  ///< As in Document.
+};
+
+/// Reads a document with `numbering_for(document)`, and with the plugin versions that it names.
+using DocumentReader = std::function<Result<Contents>(const Document& document)>;
+
+Numbering numbering_for(const Document& document);
+
+/// Revision 0 of a cluster that runs `deployment`, which was read from `content`.
+Revision first_revision(const Deployment& deployment, std::string content);
+
+/// What the nodes run under the revision.
+Result<Contents> compose(const Revision& revision, const DocumentReader& read);
+
+}  // namespace parley::revision

@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/control/revision/peer_table.h"
+
+#include "apps/control/revision/electorate.h"
+
+namespace parley::revision {
+
+void PeerTable::record(PrincipalId node, PeerReport report, Duration now) {
+  heard_.insert_or_assign(node, Heard{std::move(report), now});
+}
+
+PrincipalSet PeerTable::heard_since(Duration time) const {
+  PrincipalSet nodes;
+  for (const auto& [node, heard] : heard_) {
+    if (heard.at >= time) nodes.insert(node);
+  }
+  return nodes;
+}
+
+PrincipalSet PeerTable::at_version(std::uint64_t version) const {
+  PrincipalSet nodes;
+  for (const auto& [node, heard] : heard_) {
+    if (heard.report.version == version) nodes.insert(node);
+  }
+  return nodes;
+}
+
+PrincipalSet PeerTable::in_conflict(std::uint64_t version, std::uint64_t digest) const {
+  PrincipalSet nodes;
+  for (const auto& [node, heard] : heard_) {
+    if (heard.report.version == version && heard.report.digest != digest) nodes.insert(node);
+  }
+  return nodes;
+}
+
+const PeerReport* PeerTable::report_of(PrincipalId node, std::uint64_t version) const {
+  const auto found = heard_.find(node);
+  if (found == heard_.end() || found->second.report.version != version) return nullptr;
+  return &found->second.report;
+}
+
+Survey PeerTable::survey(const PrincipalSet& live) const {
+  Survey result{.live = live};
+  const PrincipalSet present = present_nodes(deployment_);
+  for (const auto& [node, heard] : heard_) {
+    if (!live.contains(node)) continue;
+    result.memory_free_bytes[node] = heard.report.memory_free_bytes;
+    for (const auto& [id, facts] : heard.report.objects) {
+      const ObjectEntry* object = deployment_.object(id);
+      if (object == nullptr || !object->hosts().contains(node)) continue;
+      ObjectFacts& known =
+          result.objects.try_emplace(id, ObjectFacts{0, object->membership.members}).first->second;
+      known.memory_bytes = std::max(known.memory_bytes, facts.memory_bytes);
+      if (facts.epoch <= known.epoch || !object->callers().contains(node)) continue;
+      known.epoch = facts.epoch;
+      known.members = facts.members & present;
+    }
+  }
+  return result;
+}
+
+PeerTable::Verdict PeerTable::verdict_of_all(const Revision& revision,
+                                             const PrincipalSet& nodes) const {
+  PrincipalSet missing;
+  for (const PrincipalId node : (nodes & revision.present()).members()) {
+    const PeerReport* report = report_of(node, revision.version);
+    if (report != nullptr && !report->has_adopted && !report->detail.empty()) {
+      return {.detail = revision.names_of({node}) + " cannot run the revision: " + report->detail};
+    }
+    if (report == nullptr || report->outcome != StepOutcome::Done) missing.insert(node);
+  }
+  if (missing.empty()) return {StepOutcome::Done};
+  const PrincipalSet absent = missing & revision.nodes_in(NodeStage::Joining);
+  if (absent.empty()) return {.detail = "waiting for " + revision.names_of(missing)};
+  return {.detail = "waiting for " + revision.names_of(absent) +
+                    " to join; start each new node with `parley run FILE --node NAME`"};
+}
+
+PeerTable::Verdict PeerTable::verdict(const Revision& revision, const PrincipalSet& live) const {
+  const PlanStep* step = revision.step();
+  // A faulty replica must not be able to hold up a change.
+  const PrincipalSet trusted = live & electorate_of(deployment_, revision.voters).trusted;
+  if (step == nullptr) return verdict_of_all(revision, trusted - revision.excused);
+  if (step->kind == StepKind::Adopt) {
+    const PrincipalSet joining = revision.nodes_in(NodeStage::Joining);
+    return verdict_of_all(revision, (live | joining) - revision.excused);
+  }
+  if (step->kind == StepKind::Retire) return verdict_of_all(revision, trusted - revision.excused);
+  if (step->kind == StepKind::Delete || step->kind == StepKind::RemoveNodes) {
+    return {StepOutcome::Done};
+  }
+  const ObjectEntry* object = deployment_.object(step->instance);
+  if (object == nullptr) return {};
+  PrincipalSet witnesses = object->callers();
+  if (const ObjectEntry* source = deployment_.object(object->predecessor)) {
+    witnesses &= source->callers();
+  }
+  Verdict result;
+  for (const PrincipalId node : witnesses.members()) {
+    const PeerReport* report = report_of(node, revision.version);
+    if (report == nullptr) continue;
+    if (report->outcome != StepOutcome::Pending) return {report->outcome, report->detail};
+    if (result.detail.empty() && live.contains(node)) result.detail = report->detail;
+  }
+  return result;
+}
+
+}  // namespace parley::revision

@@ -1,0 +1,46 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The latest report of each node, including this one, and what follows from them for the change in
+// progress. A report about an object counts only if it comes from one of the object's callers.
+#pragma once
+
+#include "apps/control/revision/messages.h"
+#include "core/kernel/deployment.h"
+
+namespace parley::revision {
+
+class PeerTable {
+ public:
+  /// The deployment outlives the table, and may change.
+  explicit PeerTable(const Deployment& deployment) : deployment_(deployment) {}
+
+  void record(PrincipalId node, PeerReport report, Duration now);
+  PrincipalSet heard_since(Duration time) const;
+  /// The nodes whose latest report is about this version.
+  PrincipalSet at_version(std::uint64_t version) const;
+  /// Those of them that hold another revision under that number.
+  PrincipalSet in_conflict(std::uint64_t version, std::uint64_t digest) const;
+  /// Without the voters.
+  Survey survey(const PrincipalSet& live) const;
+
+  struct Verdict {
+    StepOutcome outcome = StepOutcome::Pending;
+    std::string detail{};
+  };
+  /// Of the current step. Without one, it is Done once the live nodes run the revision.
+  Verdict verdict(const Revision& revision, const PrincipalSet& live) const;
+
+ private:
+  struct Heard {
+    PeerReport report;
+    Duration at;
+  };
+
+  const PeerReport* report_of(PrincipalId node, std::uint64_t version) const;
+  Verdict verdict_of_all(const Revision& revision, const PrincipalSet& nodes) const;
+
+  const Deployment& deployment_;
+  std::map<PrincipalId, Heard> heard_;
+};
+
+}  // namespace parley::revision

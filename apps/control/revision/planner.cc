@@ -1,0 +1,507 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/control/revision/planner.h"
+
+#include <algorithm>
+
+#include "apps/control/revision/differences.h"
+#include "apps/service/resp_settings.h"
+#include "core/kernel/dapp_factory.h"
+
+namespace parley::revision {
+namespace {
+
+bool is_listed(const std::vector<std::string>& names, const std::string& name) {
+  return std::ranges::find(names, name) != names.end();
+}
+
+std::string joined_by(const char* separator, const std::vector<std::string>& phrases) {
+  std::string text;
+  for (const std::string& each : phrases) text.append(text.empty() ? "" : separator).append(each);
+  return text;
+}
+
+bool is_wired_to(const auto& entries, InstanceId target) {
+  return std::ranges::any_of(entries, [&](const auto& entry) {
+    return std::ranges::find(entry.wires, target, &Wire::to) != entry.wires.end();
+  });
+}
+
+Status excuse(Revision& revision, const std::vector<std::string>& names) {
+  for (const std::string& name : names) {
+    if (const std::optional<PrincipalId> node = revision.node(name)) {
+      revision.excused.insert(*node);
+    } else if (std::ranges::count(revision.nodes, name, &NodeRecord::name) == 0) {
+      return Error{ErrorCode::Configuration, "--without: expected one of " +
+                                                 revision.names_of(revision.present()) +
+                                                 ", found '" + name + "'"};
+    }
+  }
+  return {};
+}
+
+class Planner {
+ public:
+  Planner(const Revision& current, const ChangeRequest& request, const Survey& survey,
+          const Contents& running, const Contents& wanted)
+      : current_(current), request_(request), survey_(survey), running_(running), wanted_(wanted) {}
+
+  Result<ChangePlan> run(Document document) {
+    next_ = {.number = current_.number + 1,
+             .version = current_.version + 1,
+             .origin_digest = current_.origin_digest,
+             .documents = current_.documents,
+             .nodes = current_.nodes,
+             .instances = current_.instances,
+             .deleted = current_.deleted,
+             .reserved_through = current_.reserved_through,
+             .voters = current_.version == 0 ? survey_.voters : current_.voters};
+    plan_nodes();
+    // What happens to an object depends on what happens to its configuration master.
+    for (const bool oracles : {true, false}) {
+      for (const ObjectEntry& object : wanted_.deployment.objects) {
+        if ((object.object.name == "oracle") == oracles) plan_object(object);
+      }
+    }
+    plan_programs_and_dapps();
+    for (const InstanceRecord& each : current_.instances) {
+      if (!is_kept(each.id)) plan_deletion(each);
+    }
+    check_flags();
+    check_memory();
+    if (!refusals_.empty()) return Error{ErrorCode::Configuration, joined_by("\n", refusals_)};
+    const Document& before = current_.documents.back();
+    if (next_.steps.empty() && current_.number > 0 && current_.failure.empty() &&
+        before.content == document.content && before.plugins == wanted_.plugins) {
+      return ChangePlan{.next = current_, .is_new = false, .warnings = std::move(warnings_)};
+    }
+    order_steps();
+    document.principals = next_.principal_names();
+    document.instances = numbers_;
+    next_.documents.push_back(std::move(document));
+    return ChangePlan{std::move(next_), true, std::move(warnings_), std::move(memory_bytes_)};
+  }
+
+ private:
+  void add_step(StepKind kind, std::string text, InstanceId id = {}, PrincipalSet nodes = {}) {
+    next_.steps.push_back({kind, std::move(text), id, std::move(nodes)});
+  }
+
+  /// A source is deleted right after its handover, so that only one object at a time exists twice.
+  void order_steps() {
+    next_.steps.insert(next_.steps.begin(), {.text = "store the revision on every node"});
+    std::ranges::stable_sort(next_.steps, {}, [this](const PlanStep& step) {
+      const InstanceRecord* const record = next_.instance(step.instance);
+      const bool is_of_successor = record != nullptr && record->stage == InstanceStage::Incoming;
+      return is_of_successor || step.kind == StepKind::Retire ? StepKind::Handover : step.kind;
+    });
+  }
+
+  void plan_nodes() {
+    const Deployment& wanted = wanted_.deployment;
+    for (std::size_t i = next_.nodes.size(); i < wanted.principals.size(); ++i) {
+      next_.nodes.push_back({wanted.principals[i].name, NodeStage::Joining});
+      add_step(StepKind::Adopt, "add node " + wanted.principals[i].name);
+    }
+    if (Status known = excuse(next_, request_.without); !known) {
+      refusals_.push_back(known.error().message);
+    }
+    const PrincipalSet leaving = wanted.removed() & current_.present();
+    if (leaving.includes(current_.nodes_in(NodeStage::Joined))) {
+      refusals_.emplace_back(
+          "the file keeps none of the cluster's nodes; replace them in two steps");
+    }
+    next_.excused |= leaving - survey_.live;
+    const PrincipalSet silent = current_.nodes_in(NodeStage::Joined) - survey_.live - next_.excused;
+    if (!silent.empty()) {
+      warnings_.push_back("no answer from " + next_.names_of(silent) +
+                          "; a change needs every node that --without does not name");
+    }
+    if (leaving.empty()) return;
+    add_step(StepKind::RemoveNodes, "remove node " + next_.names_of(leaving), {}, leaving);
+  }
+
+  InstanceId id_of(const std::string& name) const {
+    const InstanceRecord* record = current_.current(name);
+    return record == nullptr ? InstanceId{} : record->id;
+  }
+  bool is_kept(InstanceId id) const { return std::ranges::find(kept_, id) != kept_.end(); }
+
+  InstanceRecord& keep(InstanceId id) {
+    InstanceRecord& record = *next_.instance(id);
+    kept_.push_back(id);
+    numbers_[record.name] = record.first_id();
+    return record;
+  }
+
+  InstanceRecord& create(const std::string& name, const Membership& membership = {}) {
+    InstanceId id = next_.reserved_through;
+    for (const InstanceRecord& each : next_.instances) id = std::max(id, each.id);
+    for (const InstanceId each : next_.deleted) id = std::max(id, each);
+    if (++id.value == instance_number_max + 1) {
+      refusals_.push_back("the cluster has used all " + std::to_string(instance_number_max) +
+                          " instance numbers; export its objects, and import them into a new one");
+    }
+    numbers_.emplace(name, id);
+    return next_.instances.emplace_back(InstanceRecord{.name = name,
+                                                       .id = id,
+                                                       .document = current_.documents.size(),
+                                                       .founders = membership.order,
+                                                       .learners = membership.learners,
+                                                       .members = membership.members});
+  }
+
+  /// Whether the wires lead to the same objects, and none of these starts empty.
+  bool has_same_wires(const std::vector<Wire>& was, const std::vector<Wire>& now) const {
+    return std::ranges::equal(was, now, [&](const Wire& before, const Wire& after) {
+      return before.from == after.from && is_kept(before.to) &&
+             id_of(wanted_.deployment.object(after.to)->name) == before.to;
+    });
+  }
+
+  /// Such an Oracle holds nothing but the members of instances that are deleted with it.
+  bool is_only_a_master(InstanceId id) const {
+    // A cancelled change may have deleted those instances, and not yet the Oracle.
+    const ObjectEntry* const object = running_.deployment.object(id);
+    const bool is_left_over = object != nullptr && object->object.name == "oracle" &&
+                              std::ranges::any_of(current_.steps, [&](const PlanStep& step) {
+                                return step.kind == StepKind::Delete && step.instance == id;
+                              });
+    return (is_left_over || is_wired_to(running_.deployment.objects, id)) &&
+           !is_wired_to(running_.deployment.programs, id);
+  }
+
+  ObjectFacts facts_of(const ObjectEntry& object) const {
+    const auto found = survey_.objects.find(object.instance);
+    if (found != survey_.objects.end()) return found->second;
+    return {.members = current_.instance(object.instance)->members};
+  }
+
+  void start_object(const ObjectEntry& object) {
+    InstanceRecord& record = create(object.name, object.membership);
+    record.origin = record.id;  // Its files then differ from those of any earlier namesake.
+    add_step(StepKind::Adopt,
+             "start object " + object.name + " with backend " + backend_name_of(object) + " on " +
+                 next_.names_of(object.membership.members),
+             record.id);
+  }
+
+  void plan_object(const ObjectEntry& object) {
+    const ObjectEntry* const before = running_.deployment.object(id_of(object.name));
+    if (before == nullptr) return start_object(object);
+    const DefinedObject was{*before, *before->plugins};
+    const DefinedObject now{object, *wanted_.catalogue};
+    const std::string obstacle =
+        was.immovable_because().empty() ? now.immovable_because() : was.immovable_because();
+    ObjectDifferences found = differences(was, now);
+    for (const std::string& version : found.versions) {
+      if (obstacle.empty()) {
+        found.definition.push_back(version);
+      } else {
+        warnings_.push_back(object.name + ": " + version + " takes effect at each node's restart");
+      }
+    }
+    if (before->store.name == object.store.name && before->store.config != object.store.config) {
+      warnings_.push_back(object.name +
+                          ": the store's settings take effect at each node's restart");
+    }
+    add_other_reasons(was, object, found.definition);
+    if (found.definition.empty()) return reconfigure(*before, object);
+    const bool may_start_empty = is_listed(request_.deletes, object.name) &&
+                                 (!obstacle.empty() || before->object.name != object.object.name) &&
+                                 resp_of(running_.deployment).object != object.name;
+    if (may_start_empty || is_only_a_master(before->instance)) return start_object(object);
+    if (obstacle.empty()) return hand_over(was, now, found);
+    keep(before->instance);
+    refusals_.push_back("object " + object.name + " cannot change (" +
+                        joined_by("; ", found.definition) + "): " + obstacle +
+                        ". Move its state to a new object or cluster with `parley objects export` "
+                        "and `parley objects import`");
+  }
+
+  void add_other_reasons(const DefinedObject& was, const ObjectEntry& now,
+                         std::vector<std::string>& reasons) const {
+    const ObjectEntry& before = was.entry;
+    if (is_listed(request_.renews, now.name)) reasons.emplace_back("renewed");
+    if (reasons.empty() && !has_same_wires(before.wires, now.wires)) {
+      reasons.emplace_back("configuration master");
+    }
+    const PrincipalSet learners =
+        before.membership.learners - now.membership.members - wanted_.deployment.removed();
+    if (now.object.name != "oracle" && learners != now.membership.learners) {
+      reasons.emplace_back("learners");
+    }
+    const PrincipalSet members = facts_of(before).members;
+    const bool reconfigures = was.capabilities().declares(PARLEY_GUARANTEE_RECONFIGURES |
+                                                          PARLEY_GUARANTEE_NEEDS_CONFIGURATION);
+    if (members != now.membership.members && (!reasons.empty() || !reconfigures)) {
+      reasons.push_back("members " + next_.names_of(members) + " -> " +
+                        next_.names_of(now.membership.members));
+    }
+  }
+
+  void reconfigure(const ObjectEntry& was, const ObjectEntry& now) {
+    InstanceRecord& record = keep(was.instance);
+    record.document = current_.documents.size();
+    const PrincipalSet members = facts_of(was).members;
+    const PrincipalSet& wanted = now.membership.members;
+    record.extra_hosts = (was.hosts() | members) & current_.present();
+    // `parley objects members` or a failure has changed them, which an unrelated edit must not
+    // undo.
+    if (wanted == record.members && now.hosts().includes(members)) {
+      if (members == wanted) return;
+      warnings_.push_back(now.name + " keeps its current members, " + next_.names_of(members) +
+                          ", because `members` was not edited");
+      return;
+    }
+    const PrincipalSet present = (members | next_.excused) & record.members;
+    for (const PrincipalId node : now.membership.order) {
+      if (present.contains(node)) continue;
+      add_step(StepKind::AddMember, "add member " + next_.names_of({node}) + " to " + now.name,
+               was.instance, {node});
+    }
+    // Failed members leave first, so that the others keep their quorum.
+    const PrincipalSet surplus = (members | record.members) - wanted;
+    for (const PrincipalSet& group : {surplus - survey_.live, surplus & survey_.live}) {
+      group.for_each([&](PrincipalId node) {
+        add_step(StepKind::RemoveMember,
+                 "remove member " + next_.names_of({node}) + " from " + now.name, was.instance,
+                 {node});
+      });
+    }
+  }
+
+  void hand_over(const DefinedObject& was, const DefinedObject& now,
+                 const ObjectDifferences& found) {
+    const std::string& name = now.entry.name;
+    if (was.entry.is_byzantine() && now.entry.is_byzantine() &&
+        ((was.entry.clients & now.entry.clients) - next_.excused).empty()) {
+      refusals_.push_back("object " + name + ": expected a running node that stays in `clients`; " +
+                          "add the new clients first, and remove the old ones afterwards");
+    }
+    next_.instance(was.entry.instance)->extra_hosts |= now.entry.callers();
+    const InstanceId origin = keep(was.entry.instance).first_id();
+    InstanceRecord& successor = create(name, now.entry.membership);
+    successor.stage = InstanceStage::Incoming;
+    successor.origin = origin;
+    successor.predecessor = was.entry.instance;
+    successor.extra_hosts = (was.entry.callers() & current_.present()) - next_.excused;
+    add_step(StepKind::Handover,
+             "hand over " + name + " (" + joined_by("; ", found.definition) + ')', successor.id);
+    add_step(StepKind::Retire, "delete the previous copy of " + name, was.entry.instance);
+    release_extra_hosts(successor, now);
+    warn_of_losses(was, now);
+    if (found.changes_code) {
+      warnings_.push_back("calls to " + name + " wait during the copy, because its code changes");
+    }
+    const std::uint64_t bytes = facts_of(was.entry).memory_bytes;
+    if (bytes == 0) return;
+    (now.entry.membership.members | now.entry.membership.learners).for_each([&](PrincipalId node) {
+      std::uint64_t& needed = memory_bytes_[next_.nodes[node.value].name];
+      needed = std::max(needed, bytes);
+    });
+  }
+
+  /// The source's hosts are standbys of the successor during the change, so a configuration master
+  /// may put them in place of members that start late. They must not leave while they are members.
+  void release_extra_hosts(const InstanceRecord& successor, const DefinedObject& now) {
+    const PrincipalSet leaving = successor.extra_hosts - now.entry.hosts();
+    if (leaving.empty() || !now.capabilities().declares(PARLEY_GUARANTEE_NEEDS_CONFIGURATION))
+      return;
+    for (const PrincipalId node : successor.founders) {
+      add_step(StepKind::AddMember,
+               "confirm member " + next_.names_of({node}) + " of " + successor.name, successor.id,
+               {node});
+    }
+    for (const PrincipalId node : leaving.members()) {
+      add_step(StepKind::RemoveMember,
+               "remove " + next_.names_of({node}) + " from " + successor.name, successor.id,
+               {node});
+    }
+  }
+
+  void warn_of_losses(const DefinedObject& was, const DefinedObject& now) {
+    const std::string& name = now.entry.name;
+    for (const CapabilityName& each : capability_names()) {
+      if (!was.capabilities().has(each.capability) || now.capabilities().has(each.capability)) {
+        continue;
+      }
+      warnings_.push_back(name +
+                          " loses a capability: " + now.capabilities().refusal(each.capability));
+    }
+    const PrincipalSet callers =
+        was.entry.callers() - now.entry.callers() - wanted_.deployment.removed();
+    if (!callers.empty()) {
+      warnings_.push_back("clients can no longer call " + name + " at " + next_.names_of(callers));
+    }
+    if (was.entry.is_byzantine() && !now.entry.is_byzantine()) {
+      warnings_.push_back(name + " no longer tolerates Byzantine faults");
+    }
+    const auto is_durable = [](const DefinedObject& object) {
+      const Plugin* store = object.catalogue.find(PARLEY_KIND_STORE, object.entry.store.name);
+      return store != nullptr && (store->descriptor->guarantees & PARLEY_GUARANTEE_DURABLE) != 0;
+    };
+    if (is_durable(was) && !is_durable(now)) {
+      warnings_.push_back(name + " is no longer stored on disk");
+    }
+  }
+
+  void plan_programs_and_dapps() {
+    const auto keep_or_start = [&](bool is_same, const std::string& kind, const std::string& name) {
+      (is_same ? keep(id_of(name)) : create(name)).document = current_.documents.size();
+      if (!is_same) add_step(StepKind::Adopt, "start " + kind + ' ' + name, numbers_.at(name));
+    };
+    for (const ProgramEntry& now : wanted_.deployment.programs) {
+      const ProgramEntry* was = running_.deployment.program(id_of(now.name));
+      keep_or_start(was != nullptr && is_same_program(*was, running_, now, wanted_) &&
+                        has_same_wires(was->wires, now.wires),
+                    "program", now.name);
+    }
+    for (const DAppEntry& now : wanted_.deployment.dapps) {
+      const DAppEntry* was = dapp_of(running_.deployment, id_of(now.name));
+      keep_or_start(
+          was != nullptr && is_same_dapp(*was, now) && has_same_wires(was->wires, now.wires),
+          "DApp", now.name);
+    }
+  }
+
+  /// Objects are deleted late, so that a cancelled change keeps them.
+  void plan_deletion(const InstanceRecord& record) {
+    const bool is_object = running_.deployment.object(record.id) != nullptr;
+    const bool is_program = running_.deployment.program(record.id) != nullptr;
+    const bool is_replaced = numbers_.contains(record.name);
+    const char* const other_kind = is_program ? "program " : "DApp ";
+    const std::string what = (is_object ? "object " : other_kind) + record.name;
+    const bool has_no_data =
+        is_only_a_master(record.id) || (is_replaced && !is_object && !is_program);
+    deleted_names_.push_back(record.name);
+    if (!has_no_data && !is_listed(request_.deletes, record.name)) {
+      refusals_.push_back(
+          what + (is_replaced ? " has changed, and would start empty" : " is not in the file") +
+          "; to delete its data, add --delete " + record.name);
+    }
+    const std::string text = (is_replaced ? "delete the previous " : "delete ") + what;
+    add_step(is_object ? StepKind::Delete : StepKind::Adopt, text, record.id);
+    if (!is_object) return next_.erase(record.id);
+    if (is_replaced) next_.instance(record.id)->stage = InstanceStage::Outgoing;
+    if (!is_wired_to(running_.deployment.objects, record.id)) {
+      // An object goes before its configuration master.
+      std::rotate(next_.steps.begin(), next_.steps.end() - 1, next_.steps.end());
+    }
+  }
+
+  void check_flags() {
+    for (const std::string& name : request_.deletes) {
+      if (is_listed(deleted_names_, name)) continue;
+      warnings_.push_back("--delete " + name + " has no effect: the change does not delete it");
+    }
+    for (const std::string& name : request_.renews) {
+      if (running_.deployment.object(id_of(name)) != nullptr && numbers_.contains(name)) continue;
+      refusals_.push_back("--renew: expected the name of a running object, found '" + name + "'");
+    }
+  }
+
+  void check_memory() {
+    for (const auto& [name, needed] : memory_bytes_) {
+      const PrincipalId node = *next_.node(name);
+      const auto free = survey_.memory_free_bytes.find(node);
+      if (free == survey_.memory_free_bytes.end() || next_.excused.contains(node)) continue;
+      if (free->second == 0 || free->second >= needed) continue;
+      refusals_.push_back(name + " needs " + std::to_string(needed >> 20) +
+                          " MiB of memory for a second copy, and has " +
+                          std::to_string(free->second >> 20) + " MiB free");
+    }
+  }
+
+  const Revision& current_;
+  const ChangeRequest& request_;
+  const Survey& survey_;
+  const Contents& running_;
+  const Contents& wanted_;
+  Revision next_;
+  std::vector<InstanceId> kept_;  ///< They stay, or are handed over.
+  std::map<std::string, InstanceId> numbers_;
+  std::vector<std::string> deleted_names_;
+  std::vector<std::string> refusals_;
+  std::vector<std::string> warnings_;
+  std::map<std::string, std::uint64_t> memory_bytes_;
+};
+
+/// A repeated command follows the change in progress, and may excuse more nodes from it.
+Result<ChangePlan> resume_change(const Revision& current, const ChangeRequest& request,
+                                 const Document& document) {
+  const auto is_handed_over = [&](const std::string& name) {
+    return std::ranges::any_of(current.steps, [&](const PlanStep& step) {
+      const InstanceRecord* record = current.instance(step.instance);
+      return step.kind == StepKind::Handover && record != nullptr && record->name == name;
+    });
+  };
+  const Document& applied = current.documents.back();
+  if (applied.content != document.content || applied.plugins != document.plugins ||
+      applied.members != document.members || !std::ranges::all_of(request.renews, is_handed_over)) {
+    return Error{ErrorCode::Unavailable, "revision " + std::to_string(current.number) +
+                                             " is still being applied (" + current.step()->text +
+                                             "); wait for it, or run `parley apply FILE --cancel`"};
+  }
+  ChangePlan plan{current};
+  if (Status known = excuse(plan.next, request.without); !known) return known.error();
+  plan.is_new = plan.next.excused != current.excused;
+  if (plan.is_new) ++plan.next.version;
+  return plan;
+}
+
+Result<ChangePlan> plan_document(const Revision& current, Document document,
+                                 const ChangeRequest& request, const Survey& survey,
+                                 const DocumentReader& read) {
+  document.principals = current.principal_names();
+  const Result<Contents> wanted = read(document);
+  if (!wanted) return wanted.error();
+  document.plugins = wanted->plugins;
+  if (current.step() != nullptr) return resume_change(current, request, document);
+  const Result<Contents> running = compose(current, read);
+  if (!running) return running.error();
+  Result<ChangePlan> plan =
+      Planner{current, request, survey, *running, *wanted}.run(std::move(document));
+  if (!plan || !plan->is_new) return plan;
+  // Later versions are slightly longer.
+  if (encode_revision(plan->next).size() > revision_size_max / 4 * 3) {
+    return Error{ErrorCode::Configuration,
+                 "expected at most 3 MiB of old and new deployment files and sources, found more"};
+  }
+  if (const Result<Contents> next = compose(plan->next, read); !next) return next.error();
+  return plan;
+}
+
+}  // namespace
+
+Result<ChangePlan> plan_change(const Revision& current, const ChangeRequest& request,
+                               const Survey& survey, const DocumentReader& read) {
+  return plan_document(current, {.content = request.content}, request, survey, read);
+}
+
+Result<ChangePlan> plan_member_change(const Revision& current, const std::string& object,
+                                      const MemberChange& change, const Survey& survey,
+                                      const DocumentReader& read) {
+  const InstanceRecord* record = current.current(object);
+  if (record == nullptr || !current.present().contains(change.who)) {
+    return Error{ErrorCode::Configuration, "expected an object and a node of the cluster"};
+  }
+  if (!current.failure.empty()) {
+    return Error{ErrorCode::Configuration,
+                 "the last change did not finish; run `parley apply` first"};
+  }
+  std::vector<PrincipalId> members = record->founders;
+  if (!change.adds) std::erase(members, change.who);
+  if (change.adds && std::ranges::count(members, change.who) == 0) members.push_back(change.who);
+  if (members.empty()) {
+    return Error{ErrorCode::Configuration, current.names_of({change.who}) + " is the last member"};
+  }
+  Document document = current.documents.back();
+  document.members[object] = std::move(members);
+  ChangeRequest request;
+  (current.present() - survey.live).for_each([&](PrincipalId node) {
+    request.without.push_back(current.nodes[node.value].name);
+  });
+  return plan_document(current, std::move(document), request, survey, read);
+}
+
+}  // namespace parley::revision

@@ -1,0 +1,40 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Compares an edited deployment file with the current revision, by name, and produces the next
+// revision with the steps that lead there. It refuses what the cluster cannot do while it runs.
+#pragma once
+
+#include "apps/control/revision/compose.h"
+#include "apps/control/revision/messages.h"
+#include "apps/service/member_changer.h"
+
+namespace parley::revision {
+
+struct ChangeRequest {
+  std::string content{};  ///< As in Document.
+  std::vector<std::string> deletes{};
+  std::vector<std::string> renews{};
+  std::vector<std::string> without{};
+};
+
+struct ChangePlan {
+  Revision next{};
+  /// False: the cluster runs this file already, or is changing to it. `next` is then the current
+  /// revision.
+  bool is_new = true;
+  std::vector<std::string> warnings{};
+  /// What each node needs in addition while a handover keeps two copies.
+  std::map<std::string, std::uint64_t> memory_bytes{};
+};
+
+/// The error has one line per reason.
+Result<ChangePlan> plan_change(const Revision& current, const ChangeRequest& request,
+                               const Survey& survey, const DocumentReader& read);
+
+/// Adds or removes one member of an object whose backend has fixed members, by a handover. It does
+/// not wait for nodes that are down. The error is Unavailable while another change is in progress.
+Result<ChangePlan> plan_member_change(const Revision& current, const std::string& object,
+                                      const MemberChange& change, const Survey& survey,
+                                      const DocumentReader& read);
+
+}  // namespace parley::revision

@@ -1,0 +1,427 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/control/revision/reconciler.h"
+
+#include "apps/service/object_service.h"
+#include "core/base/digest.h"
+
+namespace parley::revision {
+namespace {
+
+using ReconcilerMessage = RegistryMessage::Kind;
+
+constexpr int idle_ticks = 10;
+constexpr std::size_t detail_size_max = 2'000;
+
+Error lost_to_another_version() {
+  return {ErrorCode::Unavailable, "the cluster has changed meanwhile; repeat the command"};
+}
+
+}  // namespace
+
+Reconciler::Reconciler(ObjectService& service, ReconcilerHost& host,
+                       MemberChanger::Progress progress, RegistryState stored,
+                       const ReconcilerOptions& options)
+    : service_(service),
+      host_(host),
+      options_(options),
+      self_(service.self()),
+      registry_(std::move(stored)),
+      peers_(service.tables().deployment),
+      runner_(service, std::move(progress), options.retire_after),
+      timer_(service.driver().make_timer([this] { on_tick(); })),
+      started_at_(now()),
+      stored_(registry_.decided()),
+      stored_digest_(fingerprint(registry_.state().decided)),
+      adopted_version_(registry_.version()) {
+  if (stored_ != nullptr || !registry_.state().proposal.empty()) wake();
+}
+
+Duration Reconciler::now() const {
+  return service_.driver().now();
+}
+
+const Deployment& Reconciler::deployment() const {
+  return service_.tables().deployment;
+}
+
+/// A node that has just begun to listen cannot tell yet which nodes are down.
+PrincipalSet Reconciler::live() const {
+  const Duration since = now() - options_.silence_max;
+  PrincipalSet nodes = peers_.heard_since(since) | PrincipalSet{self_};
+  if (started_at_ > since) {
+    nodes |= present_nodes(deployment()) - (stored_ ? stored_->excused : PrincipalSet{});
+  }
+  return nodes;
+}
+
+Electorate Reconciler::electorate() const {
+  const SharedRevision& decided = registry_.decided();
+  Electorate result = electorate_of(
+      deployment(), decided != nullptr
+                        ? decided->voters
+                        : preferred_voters(deployment(), peers_.survey(live()).objects, {}));
+  result.live = live();
+  return result;
+}
+
+std::string Reconciler::names_of(const PrincipalSet& nodes) const {
+  std::string text;
+  nodes.for_each([&](PrincipalId node) {
+    text.append(text.empty() ? "" : ", ").append(member_name(service_.tables(), node));
+  });
+  return text;
+}
+
+void Reconciler::send(PrincipalId to, const RegistryMessage& message) {
+  // A node that cannot store its vote must count as down, or the others would wait for it.
+  if (!store_failure_.empty() && message.kind <= ReconcilerMessage::Query) return;
+  Bytes bytes = encode_registry_message(message);
+  if (to == self_) {
+    service_.driver().post([this, own = std::move(bytes)] { on_message(self_, own); });
+  } else if (to.value < deployment().principals.size() &&
+             !deployment().principals[to.value].removed) {
+    host_.send(to, bytes);
+  }
+}
+
+void Reconciler::wake() {
+  if (std::exchange(is_ticking_, true)) return;
+  started_at_ = now();
+  timer_->start_after(Duration{});
+}
+
+void Reconciler::watch() {
+  if (now() >= watched_until_) {
+    report_at_ = {};
+    // Only a voter has been hearing from all nodes.
+    if (stored_ != nullptr && !stored_->voters.contains(self_)) started_at_ = now();
+  }
+  watched_until_ = now() + 2 * options_.silence_max;
+  wake();
+}
+
+void Reconciler::on_tick() {
+  if (submission_ || (stored_ == nullptr && !registry_.state().proposal.empty())) watch();
+  is_ticking_ = registry_.version() > 0 || now() < watched_until_ || !surveys_.empty();
+  if (!is_ticking_) return;
+  timer_->start_after(options_.tick);
+  adopt();
+  if (stored_ != nullptr && adopted_version_ == registry_.version()) {
+    const PrincipalSet agreeing = stored_->voters & peers_.at_version(stored_->version) &
+                                  peers_.heard_since(now() - options_.silence_max);
+    runner_.run(*stored_, agreeing.size() >= majority(stored_->voters.size()));
+  }
+  const bool is_busy = now() < watched_until_ || (stored_ && stored_->step() != nullptr);
+  if (!is_busy && now() < report_at_) return;
+  report_at_ = now() + idle_ticks * options_.tick;
+  send_reports();
+  answer_surveys();
+  registry_.retry(electorate());
+  submission_ ? continue_submission() : coordinate();
+  flush();
+}
+
+/// Messages wait for the disk, because a voter must not forget what it has promised.
+void Reconciler::flush() {
+  if (is_storing_) return;
+  Registry::Output output = registry_.take_output();
+  if (!output.state && store_failure_.empty()) {
+    for (const auto& [to, message] : output.messages) send(to, message);
+    return;
+  }
+  is_storing_ = true;
+  host_.store(registry_.state(), [this, messages = std::move(output.messages),
+                                  revision = registry_.decided()](const Status& stored) {
+    is_storing_ = false;
+    store_failure_ = stored ? "" : stored.error().message;
+    wake();
+    if (!stored) return;
+    for (const auto& [to, message] : messages) send(to, message);
+    if (revision != stored_) on_stored(revision);
+    flush();
+  });
+}
+
+void Reconciler::on_stored(const SharedRevision& revision) {
+  const Bytes value = encode_revision(*revision);
+  stored_ = revision;
+  stored_digest_ = fingerprint(value);
+  adopt_at_ = propose_at_ = Duration{};
+  adopt_failure_.clear();
+  due_since_.reset();
+  informed_at_.clear();
+  checks_.clear();
+  host_.on_stored(*revision);
+  if (submission_)
+    end_submission(submission_->value == value ? Status{} : lost_to_another_version());
+  adopt();
+}
+
+void Reconciler::adopt() {
+  if (stored_ == nullptr || adopted_version_ == stored_->version) return;
+  if (is_adopting_ || now() < adopt_at_) return;
+  is_adopting_ = true;
+  host_.adopt(stored_, false, [this, version = stored_->version](const Status& adopted) {
+    is_adopting_ = false;
+    adopt_failure_ = adopted ? "" : adopted.error().message;
+    adopt_at_ = adopted ? Duration{} : now() + options_.silence_max;
+    if (adopted) adopted_version_ = version;
+    report_at_ = {};
+    timer_->start_after(Duration{});
+  });
+}
+
+PeerReport Reconciler::own_report() const {
+  PeerReport report{.version = stored_ == nullptr ? 0 : stored_->version, .digest = stored_digest_};
+  const PeerTable::Verdict verdict = runner_.verdict(report.version);
+  report.has_adopted = adopted_version_ == report.version;
+  report.outcome = verdict.outcome;
+  report.detail = (report.has_adopted ? verdict.detail : adopt_failure_).substr(0, detail_size_max);
+  report.memory_free_bytes = host_.memory_free_bytes();
+  for (const ObjectEntry& object : deployment().objects) {
+    if (service_.driver().machine(object.instance) == nullptr) continue;
+    const SharedMembership membership = service_.driver().membership(object.instance);
+    report.objects[object.instance] = {membership->epoch.value, membership->members,
+                                       service_.status(object.instance).memory_used.value_or(0)};
+  }
+  return report;
+}
+
+void Reconciler::send_reports() {
+  const PeerReport report = own_report();
+  peers_.record(self_, report, now());
+  const bool asks = now() < watched_until_ || stored_ == nullptr;
+  const RegistryMessage message{.kind = asks ? ReconcilerMessage::Query : ReconcilerMessage::Report,
+                                .version = registry_.version(),
+                                .payload = encode_peer_report(report)};
+  const bool tells_all = asks || stored_->voters.contains(self_);
+  const PrincipalSet nodes = tells_all ? present_nodes(deployment()) : stored_->voters;
+  (nodes - PrincipalSet{self_}).for_each([&](PrincipalId node) { send(node, message); });
+}
+
+void Reconciler::on_message(PrincipalId from, ByteView bytes) {
+  const std::optional<RegistryMessage> message = decode_registry_message(bytes);
+  if (!message) return;
+  if (message->kind <= ReconcilerMessage::Query) {
+    on_report(from, *message);
+  } else if (message->kind == ReconcilerMessage::Check) {
+    on_check(from, *message);
+  } else if (message->kind == ReconcilerMessage::Checked) {
+    on_checked(from, *message);
+  } else {
+    registry_.on_message(from, *message, electorate());
+  }
+  flush();
+}
+
+void Reconciler::on_report(PrincipalId from, const RegistryMessage& message) {
+  if (std::optional<PeerReport> report = decode_peer_report(message.payload)) {
+    peers_.record(from, *std::move(report), now());
+  }
+  if (message.version < registry_.version() && now() >= informed_at_[from]) {
+    informed_at_[from] = now() + idle_ticks * options_.tick;
+    registry_.inform(from);
+  }
+  if (message.kind == ReconcilerMessage::Query || message.version > registry_.version()) {
+    send(from, {.version = registry_.version(), .payload = encode_peer_report(own_report())});
+  }
+  // One untrusted node cannot prove a later version, so this node asks the others too.
+  if (message.version > registry_.version() && !electorate().trusted.contains(from)) watch();
+}
+
+void Reconciler::on_check(PrincipalId from, const RegistryMessage& message) {
+  if (message.version != registry_.version() || !electorate().trusted.contains(from)) return;
+  const auto answer = [this, from, ballot = message.ballot](const std::string& objection) {
+    send(from, {.kind = ReconcilerMessage::Checked,
+                .ballot = ballot,
+                .payload = to_bytes(view_of(objection))});
+  };
+  const std::uint64_t nonce = message.ballot.nonce;
+  if (const auto known = checks_.find(from);
+      known != checks_.end() && known->second.nonce == nonce) {
+    if (known->second.objection) answer(*known->second.objection);
+    return;
+  }
+  std::optional<Revision> next = decode_revision(message.payload);
+  if (!next) return answer("it cannot decode the revision");
+  checks_[from] = {nonce};
+  host_.adopt(std::make_shared<const Revision>(*std::move(next)), true,
+              [this, from, nonce, answer](const Status& fits) {
+                if (checks_[from].nonce != nonce) return;
+                checks_[from].objection = fits ? store_failure_ : fits.error().message;
+                answer(*checks_[from].objection);
+              });
+}
+
+void Reconciler::on_checked(PrincipalId from, const RegistryMessage& message) {
+  if (!submission_ || message.ballot.nonce != submission_->nonce) return;
+  if (!submission_->unchecked.contains(from)) return;
+  submission_->unchecked.erase(from);
+  if (message.payload.empty()) return;
+  const std::string objection{text_of(message.payload).substr(0, detail_size_max)};
+  end_submission(Error{ErrorCode::Configuration, "nothing was changed, because " +
+                                                     names_of({from}) + " refuses: " + objection});
+}
+
+void Reconciler::survey(std::function<void(const Survey& survey)> done) {
+  surveys_.push_back({now(), std::move(done)});
+  watch();
+}
+
+void Reconciler::answer_surveys() {
+  for (PendingSurvey& each : std::exchange(surveys_, {})) {
+    const PrincipalSet heard = peers_.heard_since(each.since);
+    const bool is_complete =
+        adopted_version_ == registry_.version() &&
+        (heard & peers_.at_version(adopted_version_)).includes(present_nodes(deployment()));
+    if (!is_complete && now() - each.since < options_.silence_max) {
+      surveys_.push_back(std::move(each));
+      continue;
+    }
+    Survey result = peers_.survey(heard);
+    result.voters = electorate().voters;
+    each.done(result);
+  }
+}
+
+void Reconciler::submit(const Revision& next, Done done) {
+  const bool amends = stored_ != nullptr && next.number == stored_->number;
+  const PrincipalSet checkers = next.nodes_in(NodeStage::Joined) - next.excused;
+  begin_submission(next, amends ? PrincipalSet{} : checkers, std::move(done));
+}
+
+void Reconciler::cancel(const Done& done) {
+  if (stored_ == nullptr || stored_->step() == nullptr || stored_->is_cancelling) {
+    return service_.driver().post([done] { done({}); });
+  }
+  Revision next = *stored_;
+  ++next.version;
+  next.is_cancelling = true;
+  begin_submission(next, {}, [this, done, version = next.version](const Status& status) {
+    !status && stored_->version >= version ? cancel(done) : done(status);
+  });
+}
+
+void Reconciler::begin_submission(const Revision& next, const PrincipalSet& checkers, Done done) {
+  std::optional<Error> refusal;
+  if (const PrincipalSet trusted = electorate().trusted; !trusted.contains(self_)) {
+    refusal = {ErrorCode::Configuration,
+               "only a trusted node may change a cluster with a Byzantine backend; run the "
+               "command at one of " +
+                   names_of(trusted)};
+  } else if (submission_) {
+    refusal = {ErrorCode::Unavailable, "this node is proposing another change; repeat the command"};
+  } else if (next.version != (stored_ == nullptr ? 0 : stored_->version) + 1) {
+    refusal = lost_to_another_version();
+  }
+  if (refusal) return service_.driver().post([done, refusal] { done(*refusal); });
+  submission_ = Submission{encode_revision(next), service_.driver().draw_number(), checkers,
+                           now() + options_.request_time_max, std::move(done)};
+  watch();
+}
+
+void Reconciler::continue_submission() {
+  const PrincipalSet unchecked = submission_->unchecked;
+  const bool is_late = now() > submission_->deadline;
+  if (const PrincipalSet silent = is_late ? unchecked : unchecked - live(); !silent.empty()) {
+    return end_submission(
+        Error{ErrorCode::Unavailable,
+              "nothing was changed, because there is no answer from " + names_of(silent) +
+                  ". Each node must run this release and share an [[authentication]] rule with " +
+                  names_of({self_}) + ". To skip a node that is down, add --without NODE"});
+  }
+  const Electorate voting = electorate();
+  if (is_late || (voting.voters & voting.live).size() < majority(voting.voters.size())) {
+    registry_.abandon();
+    return end_submission(
+        Error{ErrorCode::Unavailable, "no majority of " + names_of(voting.voters) +
+                                          " has confirmed the revision; it may still take effect"});
+  }
+  if (unchecked.empty()) return propose(submission_->value);
+  unchecked.for_each([&](PrincipalId node) {
+    send(node, {ReconcilerMessage::Check,
+                registry_.version(),
+                {0, submission_->nonce},
+                {},
+                submission_->value});
+  });
+}
+
+void Reconciler::end_submission(const Status& status) {
+  const Done done = std::move(submission_->done);
+  submission_.reset();
+  done(status);
+}
+
+/// The random pause keeps rival proposers from interrupting each other for ever.
+void Reconciler::propose(Bytes value) {
+  if (registry_.decided() != stored_) return;
+  const std::uint64_t nonce = service_.driver().draw_number();
+  if (!registry_.is_proposing()) {
+    if (now() < propose_at_) return;
+    registry_.propose(std::move(value), nonce, electorate());
+  }
+  propose_at_ = now() + static_cast<int>(nonce % idle_ticks + 2) * options_.tick;
+}
+
+/// The first live voter proposes at once. The others wait, in case it cannot.
+void Reconciler::coordinate() {
+  const Electorate voting = electorate();
+  if (!voting.voters.contains(self_)) return;
+  const std::optional<Revision> next = next_version();
+  const Bytes& unfinished = registry_.state().proposal;
+  if (!next && unfinished.empty()) return due_since_.reset();
+  if (!due_since_) due_since_ = now();
+  const bool is_first = next && (voting.voters & voting.live).members().front() == self_;
+  if (is_first || now() - *due_since_ >= options_.silence_max) {
+    propose(next ? encode_revision(*next) : unfinished);
+  }
+}
+
+std::optional<Revision> Reconciler::next_version() const {
+  if (stored_ == nullptr) return std::nullopt;
+  const Revision& current = *stored_;
+  const PlanStep* const step = current.step();
+  if (step != nullptr && current.is_cancelling && step->kind != StepKind::Handover &&
+      step->kind != StepKind::Retire) {
+    return after_failure(current, "cancelled");
+  }
+  if (adopted_version_ != current.version) return std::nullopt;
+  // The voters follow the members, once a majority of these can take over.
+  if (step == nullptr || step->kind == StepKind::RemoveNodes) {
+    const PrincipalSet ready =
+        peers_.heard_since(now() - options_.silence_max) & peers_.at_version(current.version);
+    const PrincipalSet voters =
+        preferred_voters(deployment(), peers_.survey(ready).objects, current.leaving());
+    if (voters != current.voters && (voters & ready).size() >= majority(voters.size())) {
+      Revision next = current;
+      ++next.version;
+      next.voters = voters;
+      return next;
+    }
+    if (step == nullptr || !(current.voters & current.leaving()).empty()) return std::nullopt;
+  }
+  const PeerTable::Verdict verdict = peers_.verdict(current, live());
+  if (verdict.outcome == StepOutcome::Pending) return std::nullopt;
+  if (verdict.outcome == StepOutcome::Done) return after_step(current);
+  return after_failure(current, current.is_cancelling ? "cancelled" : verdict.detail);
+}
+
+ChangeProgress Reconciler::progress() const {
+  if (stored_ == nullptr) return {};
+  const PeerTable::Verdict verdict = peers_.verdict(*stored_, live());
+  ChangeProgress result{stored_, stored_->step() == nullptr && verdict.outcome == StepOutcome::Done,
+                        verdict.detail, store_failure_.empty() ? adopt_failure_ : store_failure_};
+  const Electorate voting = electorate();
+  if (stored_->step() != nullptr &&
+      (voting.voters & voting.live).size() < majority(voting.voters.size())) {
+    result.detail = "waiting for a majority of " + names_of(voting.voters);
+  }
+  const PrincipalSet rivals =
+      peers_.in_conflict(stored_->version, stored_digest_) & voting.trusted & voting.live;
+  if (!rivals.empty()) result.problem = "it differs from the revision of " + names_of(rivals);
+  if (!stored_->present().contains(self_)) result.problem = "it removes this node from the cluster";
+  return result;
+}
+
+}  // namespace parley::revision

@@ -1,0 +1,137 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Brings one node to the cluster's latest revision: it stores and adopts each version, performs its
+// step, and reports to the voters, of which the first live one proposes the next version. Client
+// calls never wait for it. It is idle, and stores nothing, until a change is first requested.
+//
+// To apply a file, call `survey`, then plan_change, then `submit`, and poll `progress`.
+#pragma once
+
+#include "apps/control/revision/registry.h"
+#include "apps/control/revision/step_runner.h"
+
+namespace parley::revision {
+
+/// No function calls back before it returns.
+class ReconcilerHost {
+ public:
+  using Done = std::function<void(const Status& status)>;
+
+  virtual ~ReconcilerHost() = default;
+  virtual void send(PrincipalId to, ByteView message) = 0;
+  /// Replaces the stored state atomically and durably.
+  virtual void store(const RegistryState& state, Done done) = 0;
+  /// Makes the node run `compose(*revision)`, or only checks that it could.
+  virtual void adopt(SharedRevision revision, bool check_only, Done done) = 0;
+  virtual std::uint64_t memory_free_bytes() { return 0; }
+  /// Called when a new version has been stored.
+  virtual void on_stored(const Revision& /*revision*/) {}
+};
+
+struct ReconcilerOptions {
+  Duration tick = 100ms;      ///< An idle cluster reports at every tenth.
+  Duration silence_max = 3s;  ///< A node that is silent for longer is not waited for.
+  Duration request_time_max = 20s;
+  Duration retire_after = 10s;  ///< How long a source may take to answer its last calls.
+};
+
+struct ChangeProgress {
+  SharedRevision revision{};  ///< Null before the first apply.
+  bool is_settled = true;     ///< No step remains, and the live nodes run the revision.
+  std::string detail{};       ///< What the change is doing or waiting for.
+  std::string problem{};      ///< Why this node does not run the cluster's revision.
+};
+
+/// It must live as long as the service's driver runs tasks.
+class Reconciler {
+ public:
+  using Done = ReconcilerHost::Done;
+
+  /// Precondition: the node has booted with the revision in `stored`, if there is one.
+  Reconciler(ObjectService& service, ReconcilerHost& host, MemberChanger::Progress progress,
+             RegistryState stored, const ReconcilerOptions& options = {});
+
+  void on_message(PrincipalId from, ByteView bytes);
+  /// Asks all nodes for their reports.
+  void survey(std::function<void(const Survey& survey)> done);
+  /// Has every node that is not excused check the revision, and then proposes it. It fails if
+  /// another version is decided first.
+  void submit(const Revision& next, Done done);
+  /// Abandons the remaining steps. A handover that cannot be cancelled any more finishes first.
+  void cancel(const Done& done);
+  /// Collects the reports of all nodes for a while. Without it, `progress` settles only at a voter.
+  void watch();
+  ChangeProgress progress() const;
+  /// Null before the first apply.
+  const SharedRevision& revision() const { return stored_; }
+
+ private:
+  struct Submission {
+    Bytes value;
+    std::uint64_t nonce;
+    PrincipalSet unchecked;
+    Duration deadline;
+    Done done;
+  };
+  struct PendingSurvey {
+    Duration since;
+    std::function<void(const Survey& survey)> done;
+  };
+  struct LocalCheck {
+    std::uint64_t nonce = 0;
+    std::optional<std::string> objection{};  ///< Nullopt while the check runs.
+  };
+
+  Duration now() const;
+  const Deployment& deployment() const;
+  PrincipalSet live() const;
+  Electorate electorate() const;
+  std::string names_of(const PrincipalSet& nodes) const;
+  void send(PrincipalId to, const RegistryMessage& message);
+  void wake();
+  void on_tick();
+  void flush();
+  void on_stored(const SharedRevision& revision);
+  void adopt();
+  PeerReport own_report() const;
+  void send_reports();
+  void on_report(PrincipalId from, const RegistryMessage& message);
+  void on_check(PrincipalId from, const RegistryMessage& message);
+  void on_checked(PrincipalId from, const RegistryMessage& message);
+  void answer_surveys();
+  void begin_submission(const Revision& next, const PrincipalSet& checkers, Done done);
+  void continue_submission();
+  void end_submission(const Status& status);
+  void propose(Bytes value);
+  void coordinate();
+  std::optional<Revision> next_version() const;
+
+  ObjectService& service_;
+  ReconcilerHost& host_;
+  ReconcilerOptions options_;
+  PrincipalId self_;
+  Registry registry_;
+  PeerTable peers_;
+  StepRunner runner_;
+  std::unique_ptr<ServiceDriver::Timer> timer_;
+  Duration started_at_;
+  SharedRevision stored_;
+  std::uint64_t stored_digest_ = 0;
+  std::uint64_t adopted_version_ = 0;
+  bool is_storing_ = false;
+  bool is_adopting_ = false;
+  bool is_ticking_ = false;
+  std::string store_failure_;
+  std::string adopt_failure_;
+  Duration adopt_at_{};
+  Duration report_at_{};
+  Duration propose_at_{};
+  Duration watched_until_{};
+  std::optional<Duration> due_since_;  ///< Since when this node has had something to propose.
+  std::map<PrincipalId, Duration> informed_at_;
+  std::optional<Submission> submission_;
+  std::vector<PendingSurvey> surveys_;
+  std::map<PrincipalId, LocalCheck> checks_;  ///< By proposer.
+};
+
+}  // namespace parley::revision

@@ -1,0 +1,201 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/control/revision/revision.h"
+
+#include <algorithm>
+#include <set>
+
+#include "apps/control/revision/field_codec.h"
+
+namespace parley::revision {
+
+auto fields_of(MaybeConst<Document> auto& d) {
+  return std::tie(d.content, d.principals, d.instances, d.plugins, d.members);
+}
+auto fields_of(MaybeConst<NodeRecord> auto& n) {
+  return std::tie(n.name, n.stage);
+}
+auto fields_of(MaybeConst<InstanceRecord> auto& i) {
+  return std::tie(i.name, i.id, i.stage, i.document, i.origin, i.predecessor, i.founders,
+                  i.learners, i.members, i.extra_hosts);
+}
+auto fields_of(MaybeConst<PlanStep> auto& s) {
+  return std::tie(s.kind, s.text, s.instance, s.nodes);
+}
+auto fields_of(MaybeConst<Revision> auto& r) {
+  return std::tie(r.number, r.version, r.origin_digest, r.documents, r.nodes, r.instances,
+                  r.deleted, r.reserved_through, r.voters, r.excused, r.steps, r.steps_done,
+                  r.is_cancelling, r.failure);
+}
+
+namespace {
+
+bool can_perform(const Revision& revision, const PlanStep& step) {
+  const InstanceRecord* instance = revision.instance(step.instance);
+  switch (step.kind) {
+    case StepKind::Adopt:
+    case StepKind::RemoveNodes:
+      return true;
+    case StepKind::AddMember:
+    case StepKind::RemoveMember:
+      return instance != nullptr && step.nodes.size() == 1;
+    case StepKind::Handover:
+      return instance != nullptr && revision.instance(instance->predecessor) != nullptr;
+    case StepKind::Retire:
+    case StepKind::Delete:
+      return instance != nullptr;
+  }
+  return false;
+}
+
+bool is_well_formed(const Revision& revision) {
+  const PrincipalSet all = revision.present() | revision.nodes_in(NodeStage::Removed);
+  PrincipalSet named = revision.voters | revision.excused;
+  std::set<InstanceId> ids{revision.deleted.begin(), revision.deleted.end()};
+  for (const InstanceRecord& each : revision.instances) {
+    named |= each.learners | each.members | each.extra_hosts;
+    if (!ids.insert(each.id).second || each.document >= revision.documents.size() ||
+        each.stage > InstanceStage::Outgoing ||
+        !std::ranges::all_of(each.founders, [&](PrincipalId id) { return all.contains(id); })) {
+      return false;
+    }
+  }
+  for (std::size_t i = 0; i < revision.steps.size(); ++i) {
+    named |= revision.steps[i].nodes;
+    const bool is_pending = revision.failure.empty() && i >= revision.steps_done;
+    if (is_pending && !can_perform(revision, revision.steps[i])) return false;
+  }
+  return all.size() == revision.nodes.size() && all.includes(named) && !revision.voters.empty() &&
+         !revision.documents.empty() && revision.steps_done <= revision.steps.size();
+}
+
+/// Drops what only the change needed.
+void conclude_change(Revision& revision) {
+  revision.is_cancelling = false;
+  revision.documents.erase(revision.documents.begin(), revision.documents.end() - 1);
+  for (InstanceRecord& each : revision.instances) {
+    each.document = 0;
+    each.extra_hosts.clear();
+  }
+}
+
+}  // namespace
+
+const InstanceRecord* Revision::instance(InstanceId id) const {
+  const auto found = std::ranges::find(instances, id, &InstanceRecord::id);
+  return found == instances.end() ? nullptr : &*found;
+}
+
+InstanceRecord* Revision::instance(InstanceId id) {
+  const auto found = std::ranges::find(instances, id, &InstanceRecord::id);
+  return found == instances.end() ? nullptr : &*found;
+}
+
+const InstanceRecord* Revision::current(std::string_view name) const {
+  for (const InstanceRecord& each : instances) {
+    if (each.name == name && each.stage == InstanceStage::Current) return &each;
+  }
+  return nullptr;
+}
+
+std::optional<PrincipalId> Revision::node(std::string_view name) const {
+  for (std::uint32_t i = 0; i < nodes.size(); ++i) {
+    if (nodes[i].name == name && nodes[i].stage != NodeStage::Removed) return PrincipalId{i};
+  }
+  return std::nullopt;
+}
+
+PrincipalSet Revision::nodes_in(NodeStage stage) const {
+  PrincipalSet set;
+  for (std::uint32_t i = 0; i < nodes.size(); ++i) {
+    if (nodes[i].stage == stage) set.insert(PrincipalId{i});
+  }
+  return set;
+}
+
+PrincipalSet Revision::leaving() const {
+  const bool removes = step() != nullptr && steps.back().kind == StepKind::RemoveNodes;
+  return removes ? steps.back().nodes : PrincipalSet{};
+}
+
+std::vector<std::string> Revision::principal_names() const {
+  std::vector<std::string> names;
+  for (const NodeRecord& each : nodes) {
+    const bool is_removed = each.stage == NodeStage::Removed;
+    names.push_back(is_removed ? each.name + '#' + std::to_string(names.size()) : each.name);
+  }
+  return names;
+}
+
+std::string Revision::names_of(const PrincipalSet& set) const {
+  std::string text;
+  set.for_each([&](PrincipalId id) {
+    text += text.empty() ? "" : ", ";
+    text += id.value < nodes.size() ? nodes[id.value].name : std::to_string(id.value);
+  });
+  return text;
+}
+
+void Revision::erase(InstanceId id) {
+  std::erase_if(instances, [&](const InstanceRecord& each) { return each.id == id; });
+  deleted.push_back(id);
+}
+
+Revision after_step(Revision revision) {
+  const PlanStep& step = *revision.step();
+  InstanceRecord* const instance = revision.instance(step.instance);
+  ++revision.version;
+  ++revision.steps_done;
+  switch (step.kind) {
+    case StepKind::Adopt:
+      while (revision.step() != nullptr && revision.step()->kind == StepKind::Adopt) {
+        ++revision.steps_done;
+      }
+      (revision.present() - revision.excused).for_each([&](PrincipalId id) {
+        revision.nodes[id.value].stage = NodeStage::Joined;
+      });
+      break;
+    case StepKind::AddMember:
+      instance->members |= step.nodes;
+      break;
+    case StepKind::RemoveMember:
+      instance->members -= step.nodes;
+      break;
+    case StepKind::Handover:
+      instance->stage = InstanceStage::Current;
+      revision.instance(instance->predecessor)->stage = InstanceStage::Outgoing;
+      break;
+    case StepKind::Retire:
+    case StepKind::Delete:
+      revision.erase(step.instance);
+      break;
+    case StepKind::RemoveNodes:
+      step.nodes.for_each(
+          [&](PrincipalId id) { revision.nodes[id.value].stage = NodeStage::Removed; });
+      break;
+  }
+  if (revision.step() == nullptr) conclude_change(revision);
+  return revision;
+}
+
+Revision after_failure(Revision revision, std::string reason) {
+  ++revision.version;
+  revision.is_cancelling = false;
+  revision.failure = reason.empty() ? "the step failed" : std::move(reason);
+  for (std::size_t i = revision.steps_done; i < revision.steps.size(); ++i) {
+    if (revision.steps[i].kind == StepKind::Handover) revision.erase(revision.steps[i].instance);
+  }
+  return revision;
+}
+
+Bytes encode_revision(const Revision& revision) {
+  return encode_fields(revision);
+}
+
+std::optional<Revision> decode_revision(ByteView bytes) {
+  if (bytes.size() > revision_size_max) return std::nullopt;
+  std::optional<Revision> revision = decode_fields<Revision>(bytes);
+  if (revision && !is_well_formed(*revision)) revision.reset();
+  return revision;
+}
+
+}  // namespace parley::revision

@@ -1,0 +1,41 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Performs one node's share of the current step of a change. Every step is idempotent and runs on
+// all nodes that can perform it, so no node stores its progress.
+#pragma once
+
+#include "apps/control/revision/peer_table.h"
+#include "apps/service/member_changer.h"
+
+namespace parley {
+class ObjectService;
+}  // namespace parley
+
+namespace parley::revision {
+
+class StepRunner {
+ public:
+  StepRunner(ObjectService& service, MemberChanger::Progress progress, Duration retire_after);
+
+  /// Precondition: the node runs this version. Unless the version `is_confirmed` as the latest,
+  /// the runner changes no members, because a later revision may want others.
+  void run(const Revision& revision, bool is_confirmed);
+  PeerTable::Verdict verdict(std::uint64_t version) const {
+    return version == version_ ? verdict_ : PeerTable::Verdict{};
+  }
+
+ private:
+  void hand_over(InstanceId successor, bool cancels);
+  void retire(const Revision& revision, InstanceId source);
+  void change_members(const PlanStep& step);
+
+  ObjectService& service_;
+  MemberChanger changer_;
+  Duration retire_after_;
+  std::uint64_t version_ = 0;
+  Duration began_{};
+  Duration retry_at_{};
+  PeerTable::Verdict verdict_;
+};
+
+}  // namespace parley::revision

@@ -1,0 +1,474 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/redis/connection.h"
+
+#include <linux/sockios.h>
+#include <poll.h>
+#include <sys/ioctl.h>
+#include <sys/socket.h>
+
+#include <algorithm>
+#include <array>
+#include <utility>
+
+#include "apps/host/os/socket.h"
+#include "apps/service/reply_size.h"
+
+namespace parley::resp {
+namespace {
+
+constexpr std::size_t read_size = std::size_t{64} << 10;
+/// A client that is left may still send so much, for so long. One that said its last is left
+/// if it takes no answer for as long.
+constexpr std::size_t drained_max = std::size_t{4} << 20;
+constexpr auto leaving_time_max = std::chrono::seconds{2};
+/// Requests, and replies, that each connection may hold outside the budgets, so that small
+/// commands never wait.
+constexpr std::size_t uncharged_bytes = std::size_t{8} << 10;
+/// A client with fewer buffered requests is not evicted while it waits for space.
+constexpr std::size_t waiting_spared_bytes = 2 * read_size;
+/// A client whose backlog is full is refused if it reads nothing for this long.
+constexpr auto full_backlog_time_max = std::chrono::seconds{2};
+/// A refused client is disconnected if it reads nothing for this long.
+constexpr auto overflowed_time_max = std::chrono::seconds{5};
+/// A partial request gets at least this much space, and must grow by half of it every second.
+constexpr std::size_t request_reservation_min = std::size_t{2} << 20;
+/// The prediction for a client that has not had a reply that could have been large.
+constexpr std::size_t first_reply_bytes = std::size_t{512} << 10;
+/// A download keeps old data in memory, so it ends if its client reads nothing for this long.
+constexpr auto download_stall_max = std::chrono::seconds{60};
+/// OpenSSL keeps a buffer as large as the longest text that it was given.
+constexpr std::size_t tls_slice_size = std::size_t{16} << 10;
+
+std::size_t charged(std::size_t bytes) {
+  return bytes - std::min(bytes, uncharged_bytes);
+}
+
+/// Time spent waiting for space counts against the call's timeout, unless the line advances.
+void shorten_timeout(Ask& ask, Duration waited) {
+  if (ask.port != port_call) return;
+  const Duration left = parts_of_call(ask.value).timeout - waited;
+  stamp_call(ask.value, std::max(left, call_timeout_min), std::nullopt);
+}
+
+void clear_and_free(std::string& buffer) {
+  buffer.clear();
+  if (buffer.capacity() > uncharged_bytes) std::string{}.swap(buffer);
+}
+
+}  // namespace
+
+Connection::Connection(EventLoop& loop, int fd, Owner& owner, const PortFacts& facts,
+                       SessionHost& host, std::uint64_t id, std::string peer)
+    : owner_(owner),
+      idle_timeout_(facts.idle_timeout),
+      login_timeout_(facts.login_timeout),
+      peer_(std::move(peer)),
+      session_(facts, host, id, peer_),
+      requests_(owner.buffers().requests(), *this),
+      replies_(owner.buffers().replies(), *this),
+      transfer_(owner.buffers().transfers(), *this),
+      tls_(owner.tls() == nullptr ? nullptr : std::make_unique<TlsChannel>(*owner.tls())),
+      socket_(
+          loop, fd, [this] { on_readable(); }, [this] { on_writable(); }),
+      timer_(loop,
+             [this] {
+               // Who waits for the object is not idle.
+               const bool listens = session_.subscribed() && !ended_ && !stranger_;
+               if (!leaving_ && (session_.waiting() || listens)) return restart_timer();
+               finish();
+             }),
+      limit_timer_(loop, [this] { on_limit_timer(); }) {}
+
+void Connection::start() {
+  restart_timer();
+  socket_.await_readable();
+}
+
+/// A client may be silent for so long; a stranger must be none by then, whatever it says.
+void Connection::restart_timer() {
+  // It may as well be gone.
+  if (ended_) return timer_.start_after(leaving_time_max);
+  if (session_.downloads()) return timer_.start_after(download_stall_max);
+  const bool was_stranger = std::exchange(stranger_, !session_.authenticated());
+  if (stranger_) {
+    if (!was_stranger) timer_.start_after(login_timeout_);
+  } else if (idle_timeout_ > Duration{}) {
+    timer_.start_after(idle_timeout_);
+  } else if (was_stranger) {
+    timer_.cancel();
+  }
+}
+
+void Connection::on_readable() {
+  const auto self = shared_from_this();
+  if (leaving_) return drain();
+  const std::size_t wanted = next_read_size();
+  if (wanted == 0) return;
+  std::array<std::uint8_t, read_size> room;
+  const std::ptrdiff_t size = read_some(socket_.fd(), std::span{room}.first(wanted));
+  if (size == -1) return socket_.await_readable();
+  if (size < 0) return finish();
+  read_at_ = SteadyClock::now();
+  uncredited_bytes_ += static_cast<std::size_t>(size);
+  if (uncredited_bytes_ >= request_reservation_min / 2 && !held_up()) {
+    uncredited_bytes_ = 0;
+    requests_.touch();
+  }
+  // Who says nothing more may still listen: what was said is answered.
+  ended_ = size == 0 || !receive(ByteView{room}.first(static_cast<std::size_t>(size)));
+  advance();
+  if (!leaving_ && socket_.is_open()) restart_timer();
+}
+
+/// False: nothing more will come.
+bool Connection::receive(ByteView bytes) {
+  if (discards()) return true;
+  std::string decrypted;
+  bool goes_on = true;
+  if (tls_ != nullptr) {
+    goes_on = tls_->receive(bytes, decrypted);
+    bytes = view_of(decrypted);
+  }
+  if (held_up() || !backlog_.empty()) {
+    backlog_.append(text_of(bytes));
+  } else {
+    session_.receive(bytes);
+  }
+  return goes_on;
+}
+
+void Connection::on_writable() {
+  const auto self = shared_from_this();
+  // The client takes something, so it is still there.
+  if (ended_ || !backlog_.empty() || session_.downloads()) restart_timer();
+  if (overflowed_) limit_timer_.start_after(overflowed_time_max);
+  if (std::exchange(at_limit_, false)) limit_timer_.cancel();
+  advance();
+}
+
+void Connection::answer(std::optional<ByteView> value) {
+  if (!socket_.is_open()) return;
+  const auto self = shared_from_this();
+  if (value && expected_ > uncharged_bytes) likely_reply_bytes_ = value->size();
+  if (expected_ > uncharged_bytes && value_if(CallResultKind::Ok, value)) {
+    owner_.buffers().replies().note_progress();
+    owner_.buffers().transfers().note_progress();
+  }
+  const std::size_t reserved = replies_.bytes();
+  end_call();
+  session_.answer(value);
+  if (session_.downloads()) {
+    restart_timer();
+    owner_.on_download(self);
+  }
+  if (const std::size_t unread = charged(unread_bytes()); unread > reserved) {
+    replies_.excuse(unread - reserved);
+    replies_.set(unread);
+  }
+  advance();
+}
+
+void Connection::resubmit(Ask ask) {
+  if (!socket_.is_open()) return;
+  const auto self = shared_from_this();
+  end_call();
+  ask_ = std::move(ask);
+  advance();
+}
+
+void Connection::refuse(std::string_view why) {
+  if (!socket_.is_open()) return;
+  const auto self = shared_from_this();
+  end_call();
+  session_.refuse(why);
+  advance();
+}
+
+void Connection::resume() {
+  if (!socket_.is_open() || leaving_) return;
+  const auto self = shared_from_this();
+  restart_timer();
+  advance();
+}
+
+void Connection::resume_soon() {
+  if (!socket_.is_open() || leaving_) return;
+  restart_timer();
+  // If the socket is full, the session could not continue anyway.
+  socket_.await_writable();
+}
+
+bool Connection::peer_has_closed() const {
+  pollfd state{.fd = socket_.fd(), .events = POLLRDHUP, .revents = 0};
+  return ended_ || ::poll(&state, 1, 0) > 0;
+}
+
+bool Connection::has_unread_requests() const {
+  int unread = 0;
+  return !backlog_.empty() || (::ioctl(socket_.fd(), SIOCINQ, &unread) == 0 && unread > 0);
+}
+
+ClientInfo Connection::info() const {
+  const SteadyClock::time_point now = SteadyClock::now();
+  ClientInfo info = session_.info();
+  info.descriptor = socket_.is_open() ? socket_.fd() : -1;
+  info.age = now - opened_at_;
+  info.idle = now - read_at_;
+  info.requests_bytes = requests_bytes();
+  info.replies_bytes = unread_bytes();
+  return info;
+}
+
+/// Whatever can be done is done: calls, replies, and reading on.
+void Connection::advance() {
+  if (leaving_) return;
+  // Backpressure: produce no more replies until the client has read the pending ones.
+  if (sent_ == sending_.size() || send()) serve();
+  if (!socket_.is_open()) return;
+  charge();
+  if (leaving_) return;
+  watch_pipeline();
+  if (next_read_size() > 0) socket_.await_readable();
+}
+
+void Connection::serve() {
+  if (!ask_) ask_ = session_.advance();
+  if (!socket_.is_open()) return;
+  // A client that may be gone must not take an element.
+  if (session_.parked() && (ended_ || overflowed_)) session_.close();
+  if (ask_) submit_if_room();
+  if (!send()) return;
+  // It is writable at once, in the loop's next turn.
+  if (session_.pauses()) return socket_.await_writable();
+  if (session_.closing()) backlog_.clear();
+  while (!backlog_.empty() && session_.wants_input()) {
+    session_.receive(view_of(backlog_.take()));
+    if (!session_.waiting()) return socket_.await_writable();
+    if (idle_timeout_ > Duration{} || ended_) restart_timer();
+  }
+  if (session_.waiting() || !(ended_ || discards())) return;
+  session_.output() += std::exchange(last_error_, {});
+  if (send()) begin_leaving();
+}
+
+void Connection::submit_if_room() {
+  if (!ask_) return;
+  std::size_t expected = session_.reply_bytes_max();
+  const std::size_t likely = expected > uncharged_bytes ? likely_reply_bytes_.value_or(0) : 0;
+  const bool is_limited = expected > uncharged_bytes && !ask_->scalar_replies;
+  const bool is_large = ask_->exceeded_reply_limit;
+  // With more than half of the budget, only one reply of unknown size is in flight at a time.
+  const std::size_t most = owner_.buffers().replies().bytes_max() / 2 + 2 * uncharged_bytes;
+  expected = std::max({expected, likely, is_large ? std::min(most, largest_reply_bytes) : 0});
+  if (expected_ == 0 && replies_.acquire(charged(unread_bytes() + expected))) {
+    replies_.cancel();
+    expected_ = expected;
+  }
+  // The budget may have grown since the reservation. A client that then asked for more would wait
+  // behind others while it holds the space that they wait for.
+  const std::size_t transferred =
+      is_large ? expected_ : std::min(expected, likely_reply_bytes_.value_or(first_reply_bytes));
+  if (expected_ == 0 || !transfer_.acquire(charged(transferred))) {
+    if (!ask_waits_since_) ask_waits_since_ = SteadyClock::now();
+    return;
+  }
+  if (ask_waits_since_) {
+    const auto since = std::max(*ask_waits_since_, owner_.buffers().replies().progressed_at());
+    shorten_timeout(*ask_, SteadyClock::now() - since);
+  }
+  Ask ask = std::move(*ask_);
+  ask_.reset();
+  ask.likely_reply_bytes = likely;
+  ask.reply_limit = is_limited && !is_large ? std::max(reply_limit_min, likely + likely / 4) : 0;
+  owner_.submit(shared_from_this(), std::move(ask));
+}
+
+void Connection::end_call() {
+  expected_ = 0;
+  ask_waits_since_.reset();
+  transfer_.set(0);
+  requests_.touch();
+  replies_.touch();
+  // A reservation is kept for the next call only while the budget has not been exceeded.
+  if (owner_.buffers().replies().exceeded()) replies_.set(charged(unread_bytes()));
+}
+
+std::size_t Connection::requests_bytes() const {
+  return backlog_.size() + session_.requests_bytes();
+}
+
+std::size_t Connection::unread_bytes() const {
+  return sending_.size() + session_.output_bytes();
+}
+
+void Connection::charge() {
+  replies_.set(charged(unread_bytes() + expected_));
+  const std::size_t held = requests_bytes();
+  if (held < uncharged_bytes || ended_ || discards()) {
+    requests_.cancel();
+    return requests_.set(charged(held));
+  }
+  // Space that was acquired for the rest of a request is kept.
+  const std::size_t useful = std::max(request_reservation(), charged(held) + read_size);
+  requests_.set(std::max(charged(held), std::min(requests_.bytes(), useful)));
+}
+
+/// The space for a partial request, as far as its size is known.
+std::size_t Connection::request_reservation() const {
+  const std::size_t known = charged(requests_bytes()) + session_.missing_bytes() + read_size;
+  return (known / request_reservation_min + 1) * request_reservation_min;
+}
+
+/// How much may be read now. If 0, whatever changes that calls advance.
+std::size_t Connection::next_read_size() {
+  if (ended_) return 0;
+  if (discards()) return read_size;
+  if (held_up()) {
+    if (!session_.authenticated() || backlog_.size() >= owner_.buffers().pipeline_max()) return 0;
+  } else if (!backlog_.empty() || session_.pauses() || !session_.wants_input()) {
+    return 0;
+  }
+  const bool contended = owner_.buffers().requests().contended();
+  const std::size_t held = requests_bytes();
+  if (held < uncharged_bytes) return contended ? uncharged_bytes - held : read_size;
+  // Under contention a client reads only what it needs, and so soon returns its share.
+  const bool sparing = contended && !held_up();
+  if (sparing && session_.waiting()) return 0;
+  const std::size_t size = sparing ? uncharged_bytes : read_size;
+  // A partial request gets space for all of it, or many could fill the budget and none finish.
+  const std::size_t least = session_.waiting() || held_up() ? 0 : request_reservation();
+  return requests_.acquire(std::max(least, charged(held) + size)) ? size : 0;
+}
+
+/// A client that reads while it sends is only slowed down at the limit.
+void Connection::watch_pipeline() {
+  const bool at_limit = held_up() && !ended_ && backlog_.size() >= owner_.buffers().pipeline_max();
+  if (at_limit == std::exchange(at_limit_, at_limit)) return;
+  if (at_limit) return limit_timer_.start_after(full_backlog_time_max);
+  limit_timer_.cancel();
+}
+
+void Connection::on_limit_timer() {
+  const auto self = shared_from_this();
+  if (!overflowed_) return overflow(Overflow::Pipeline);
+  if (held_up()) return finish();
+  limit_timer_.start_after(overflowed_time_max);
+}
+
+/// Drops the backlog. The requests before it are still answered, and an error follows them.
+void Connection::overflow(Overflow which) {
+  overflowed_ = true;
+  at_limit_ = false;
+  backlog_.clear();
+  last_error_ = "-ERR " + owner_.buffers().report(which, peer_) + "\r\n";
+  limit_timer_.start_after(overflowed_time_max);
+  advance();
+}
+
+void Connection::on_granted(BufferKind kind) {
+  const auto self = shared_from_this();
+  // At once, because charge() returns space for replies that no call has claimed.
+  if (kind != BufferKind::Requests) submit_if_room();
+  advance();
+}
+
+void Connection::on_expired(BufferKind /*kind*/) {
+  ask_.reset();
+  refuse("no space for the reply");
+}
+
+void Connection::on_evicted(BufferKind kind) {
+  const auto self = shared_from_this();
+  if (kind == BufferKind::Requests) return overflow(Overflow::Requests);
+  // No error can follow a reply that is cut short.
+  owner_.buffers().report(Overflow::Replies, peer_);
+  finish();
+}
+
+bool Connection::evictable(BufferKind kind) const {
+  if (session_.waiting() && !ask_) return false;
+  if (kind == BufferKind::Transfers) return false;
+  if (kind == BufferKind::Replies) return unread_bytes() > uncharged_bytes;
+  return !leaving_ && !discards() &&
+         (!requests_.waiting() || requests_bytes() > waiting_spared_bytes);
+}
+
+/// A client is not waiting for its next reply while earlier ones are still in the socket's queue.
+bool Connection::can_wait(BufferKind kind) const {
+  int queued = 0;
+  return kind != BufferKind::Requests && ::ioctl(socket_.fd(), SIOCOUTQNSD, &queued) == 0 &&
+         queued > 0;
+}
+
+/// Effect: takes what waits for the client, for sending. False: nothing does.
+bool Connection::fill() {
+  clear_and_free(sending_);
+  sent_ = 0;
+  std::string* waiting = &session_.output();
+  if (tls_ != nullptr) {
+    for (std::size_t at = 0; at < waiting->size(); at += tls_slice_size) {
+      tls_->send(std::string_view{*waiting}.substr(at, tls_slice_size));
+    }
+    clear_and_free(*waiting);
+    waiting = &tls_->output();
+  }
+  std::swap(sending_, *waiting);
+  return !sending_.empty();
+}
+
+/// False: the socket takes no more now, or is gone.
+bool Connection::send() {
+  for (;;) {
+    if (sent_ == sending_.size() && !fill()) return true;
+    const std::ptrdiff_t done =
+        write_some(socket_.fd(), view_of(std::string_view{sending_}.substr(sent_)));
+    if (done < -1) return finish(), false;
+    if (done < 0) {
+      // The budget is charged the size, so the capacity must not be much larger.
+      if (sending_.capacity() > sending_.size() + sending_.size() / 8) sending_.shrink_to_fit();
+      return socket_.await_writable(), false;
+    }
+    sent_ += static_cast<std::size_t>(done);
+  }
+}
+
+/// Closing while something unread waits would reset the connection, and the last
+/// reply would be lost: so the client is told first, and then listened to shortly.
+void Connection::begin_leaving() {
+  if (std::exchange(leaving_, true)) return;
+  session_.close();
+  limit_timer_.cancel();
+  requests_.cancel();
+  if (tls_ != nullptr) {
+    // Everything was sent, so there is room; and if not, the socket's end must do.
+    tls_->close();
+    write_some(socket_.fd(), view_of(tls_->output()));
+  }
+  ::shutdown(socket_.fd(), SHUT_WR);
+  timer_.start_after(overflowed_ ? overflowed_time_max : leaving_time_max);
+  socket_.await_readable();
+}
+
+void Connection::drain() {
+  std::array<std::uint8_t, read_size> room;
+  const std::ptrdiff_t size = read_some(socket_.fd(), room);
+  // A refused pipeline may be of any length, and its sender reads the error only at its end.
+  if (size > 0 && !overflowed_) drained_ += static_cast<std::size_t>(size);
+  if (size == 0 || size < -1 || drained_ > drained_max) return finish();
+  socket_.await_readable();
+}
+
+void Connection::finish() {
+  const auto self = shared_from_this();
+  timer_.cancel();
+  limit_timer_.cancel();
+  requests_.cancel();
+  replies_.cancel();
+  transfer_.cancel();
+  if (!socket_.is_open()) return;
+  session_.close();
+  socket_.close();
+  owner_.on_gone(*this);
+}
+
+}  // namespace parley::resp

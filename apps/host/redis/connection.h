@@ -1,0 +1,131 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A session and its socket: reads while the session wants to, sends what it says,
+// and leaves the client in such a way that the last reply still arrives.
+//
+// While the client does not read its replies, no command is run and its requests are read ahead
+// into a backlog: it may not read before it has sent them all. Buffered requests, unread replies
+// and the reply of a call in flight are charged to the port's budgets.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <string>
+
+#include "apps/host/os/event_loop.h"
+#include "apps/host/redis/client_buffers.h"
+#include "apps/host/tls/tls_channel.h"
+#include "apps/kv/client_link.h"
+#include "apps/kv/request_backlog.h"
+#include "apps/kv/session.h"
+
+namespace parley::resp {
+
+class Connection final : public std::enable_shared_from_this<Connection>,
+                         public BufferBudget::Client,
+                         public ClientLink {
+ public:
+  /// What a connection needs of its port, which outlives it.
+  class Owner {
+   public:
+    virtual ~Owner() = default;
+    /// Effect: the call is made; connection.answer follows, from a task of its own.
+    virtual void submit(const std::shared_ptr<Connection>& connection, Ask ask) = 0;
+    /// The session has begun to send an RDB file.
+    virtual void on_download(const std::shared_ptr<Connection>& connection) = 0;
+    /// The socket is closed.
+    virtual void on_gone(const Connection& connection) = 0;
+    /// Null: clients speak in the clear.
+    virtual const TlsIdentity* tls() const = 0;
+    virtual ClientBuffers& buffers() = 0;
+  };
+
+  Connection(EventLoop& loop, int fd, Owner& owner, const PortFacts& facts, SessionHost& host,
+             std::uint64_t id, std::string peer);
+
+  void start();
+  /// The call's answer; nullopt: none came in time.
+  void answer(std::optional<ByteView> value) override;
+  /// The call was not made.
+  void refuse(std::string_view why) override;
+  void resubmit(Ask ask) override;
+
+  bool busy() const override { return session_.waiting() || sent_ < sending_.size(); }
+  ClientInfo info() const override;
+  std::uint64_t id() const { return session_.id(); }
+  std::size_t unread_bytes() const override;
+
+  Session& session() override { return session_; }
+  void resume() override;
+  void resume_soon() override;
+  bool peer_has_closed() const override;
+  bool has_unread_requests() const override;
+  Duration idle_time() const override { return SteadyClock::now() - read_at_; }
+  void disconnect() override { finish(); }
+
+ private:
+  void on_granted(BufferKind kind) override;
+  void on_expired(BufferKind kind) override;
+  void on_evicted(BufferKind kind) override;
+  bool evictable(BufferKind kind) const override;
+  bool can_wait(BufferKind kind) const override;
+
+  /// The session cannot go on before the client reads, or before there is space for a reply.
+  bool held_up() const { return sent_ < sending_.size() || ask_; }
+  /// What the client sends is dropped, so that it gets to read its replies.
+  bool discards() const { return overflowed_ || session_.closing(); }
+  std::size_t requests_bytes() const;
+  std::size_t request_reservation() const;
+  std::size_t next_read_size();
+  void charge();
+  void watch_pipeline();
+  void on_limit_timer();
+  void overflow(Overflow which);
+
+  void on_readable();
+  void on_writable();
+  bool receive(ByteView bytes);
+  void drain();
+  void advance();
+  void serve();
+  void submit_if_room();
+  void end_call();
+  bool fill();
+  bool send();
+  void begin_leaving();
+  void finish();
+  void restart_timer();
+
+  Owner& owner_;
+  Duration idle_timeout_;
+  Duration login_timeout_;
+  bool stranger_ = false;  ///< The timer is that of the login.
+  std::string peer_;
+  SteadyClock::time_point opened_at_ = SteadyClock::now();
+  SteadyClock::time_point read_at_ = opened_at_;
+  Session session_;
+  RequestBacklog backlog_;
+  std::optional<Ask> ask_;    ///< Waits for space for its reply.
+  std::size_t expected_ = 0;  ///< Reserved for the reply of the call in flight.
+  BufferBudget::Share requests_;
+  BufferBudget::Share replies_;
+  BufferBudget::Share transfer_;
+  /// The size of the last reply that could have been large. It predicts the next one.
+  std::optional<std::size_t> likely_reply_bytes_;
+  std::size_t uncredited_bytes_ = 0;  ///< Read since the client last counted as making progress.
+  std::optional<SteadyClock::time_point> ask_waits_since_;
+  bool at_limit_ = false;            ///< The backlog is full, and `limit_timer_` runs.
+  bool overflowed_ = false;          ///< No further request is accepted.
+  std::string last_error_;           ///< To be sent after the replies, if `overflowed_`.
+  std::unique_ptr<TlsChannel> tls_;  ///< Null: none.
+  std::string sending_;
+  std::size_t sent_ = 0;
+  std::size_t drained_ = 0;  ///< Bytes thrown away since the client is being left.
+  bool ended_ = false;       ///< The client says nothing more.
+  bool leaving_ = false;
+  Descriptor socket_;
+  LoopTimer timer_;
+  LoopTimer limit_timer_;
+};
+
+}  // namespace parley::resp

@@ -1,0 +1,103 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/redis/peer_queries.h"
+
+#include "apps/host/health/heartbeat.h"
+#include "apps/host/links/links.h"
+#include "apps/host/os/entropy.h"
+
+namespace parley::resp {
+namespace {
+
+constexpr std::uint8_t peer_question = 16;
+constexpr std::uint8_t peer_answer = 17;
+constexpr Duration peer_deadline_interval = 50ms;
+
+}  // namespace
+
+PeerQueries::PeerQueries(const ClientPortParts& parts, Answerer answerer)
+    : parts_(parts),
+      answerer_(std::move(answerer)),
+      last_round_(random_number()),
+      timer_(parts.loop, [this] { on_timer(); }) {}
+
+PrincipalSet PeerQueries::peers() const {
+  PrincipalSet found;
+  const std::vector<PrincipalEntry>& principals = parts_.tables.deployment.principals;
+  for (std::uint32_t i = 0; i < principals.size(); ++i) {
+    if (i != parts_.self.value && !principals[i].resp.empty()) found.insert(PrincipalId{i});
+  }
+  return found;
+}
+
+PrincipalSet PeerQueries::reachable() const {
+  const PrincipalSet all = peers();
+  PrincipalSet linked;
+  all.for_each([&](PrincipalId peer) {
+    if (parts_.links.linked(peer)) linked.insert(peer);
+  });
+  parts_.links.dial(all - linked);
+  return linked;
+}
+
+void PeerQueries::ask(const Words& question, Duration timeout, Ask::Done done) {
+  const PrincipalSet awaited = reachable();
+  if (rounds_.empty()) timer_.start_after(peer_deadline_interval);
+  rounds_.emplace(++last_round_, Round{awaited, SteadyClock::now() + timeout, std::move(done)});
+  const Bytes content = encode_words(unstamped, question);
+  awaited.for_each([&](PrincipalId peer) { send(peer, last_round_, peer_question, content); });
+  parts_.links.flush();
+  if (awaited.empty()) finish(last_round_);
+}
+
+void PeerQueries::send(PrincipalId to, std::uint64_t round, std::uint8_t kind,
+                       ByteView content) const {
+  SharedBytes body = written([&](Writer& out) {
+    out.u8(heartbeat_mark);
+    out.varint(to.value);
+    out.u64(round);
+    out.u8(kind);
+    out.bytes(content);
+  });
+  parts_.links.send(to, {.body = std::move(body), .evidence = {}});
+}
+
+bool PeerQueries::on_frame(PrincipalId from, ByteView frame) {
+  Reader in{frame};
+  in.u8();
+  const std::uint64_t to = in.varint();
+  const std::uint64_t number = in.u64();
+  const std::uint8_t kind = in.u8();
+  if (kind != peer_question && kind != peer_answer) return false;
+  const ByteView content = in.bytes();
+  if (!in.ok() || to != parts_.self.value || !peers().contains(from)) return true;
+  if (kind == peer_question) {
+    const std::optional<Command> question = decode_command(content);
+    // The driver flushes the links.
+    if (question && reachable().contains(from))
+      send(from, number, peer_answer, encode_command_reply(answerer_(question->words)));
+    return true;
+  }
+  const auto found = rounds_.find(number);
+  if (found == rounds_.end() || !found->second.awaited.contains(from)) return true;
+  Round& round = found->second;
+  round.awaited.erase(from);
+  if (auto answer = decode_command_reply(content)) round.answers.push_back(*std::move(answer));
+  if (round.awaited.empty()) finish(number);
+  return true;
+}
+
+void PeerQueries::finish(std::uint64_t round) {
+  Round ended = std::move(rounds_.extract(round).mapped());
+  ended.done(encode_result({CallResultKind::Ok, encode_command_reply({std::move(ended.answers)})}));
+}
+
+void PeerQueries::on_timer() {
+  const SteadyClock::time_point now = SteadyClock::now();
+  for (auto next = rounds_.begin(); next != rounds_.end();) {
+    const auto& [number, round] = *next++;
+    if (round.deadline <= now) finish(number);
+  }
+  if (!rounds_.empty()) timer_.start_after(peer_deadline_interval);
+}
+
+}  // namespace parley::resp

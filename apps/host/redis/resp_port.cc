@@ -1,0 +1,371 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/redis/resp_port.h"
+
+#include <sys/resource.h>
+#include <sys/socket.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <chrono>
+#include <ctime>
+#include <fstream>
+#include <utility>
+
+#include "apps/host/deployment/secret_file.h"
+#include "apps/host/node/node_service.h"
+#include "apps/host/os/acceptor.h"
+#include "apps/host/os/entropy.h"
+#include "apps/host/os/log.h"
+#include "apps/host/os/memory_limits.h"
+#include "apps/host/os/socket.h"
+#include "apps/host/redis/client_memory.h"
+#include "apps/host/redis/cluster_view.h"
+#include "apps/host/redis/connection.h"
+#include "apps/host/redis/download_watch.h"
+#include "apps/host/redis/http_login.h"
+#include "apps/host/redis/peer_queries.h"
+#include "apps/host/redis/port_metrics.h"
+#include "apps/kv/client_services.h"
+#include "apps/kv/served_by_node.h"
+#include "apps/service/resp_settings.h"
+
+namespace parley::resp {
+namespace {
+
+constexpr Duration stored_data_interval = 200ms;
+/// Each node has its own range, so that an id names one client of the cluster.
+constexpr std::uint64_t client_ids_per_node = 1'000'000'000'000;
+
+std::uint64_t lowest_memory_limit() {
+  const MemoryLimits found = read_memory_limits();
+  return std::min({found.physical, found.cgroup.value_or(UINT64_MAX),
+                   found.address_space.value_or(UINT64_MAX)});
+}
+
+std::uint64_t resident_bytes() {
+  std::ifstream file{"/proc/self/statm"};
+  std::uint64_t total = 0;
+  std::uint64_t resident = 0;
+  file >> total >> resident;
+  constexpr std::uint64_t page_size = 4096;
+  return resident * page_size;
+}
+
+double seconds(const timeval& time) {
+  return static_cast<double>(time.tv_sec) + static_cast<double>(time.tv_usec) / 1e6;
+}
+
+/// What a port reads from files.
+struct PortSecrets {
+  std::string password;
+  std::shared_ptr<const TlsIdentity> tls{};  ///< Null: no TLS.
+};
+
+Result<PortSecrets> read_port_secrets(const RespSettings& resp) {
+  Result<std::string> password = read_password_file(resp.auth_file);
+  if (!password) return password.error();
+  if (resp.tls_certificate_file.empty()) return PortSecrets{std::move(*password)};
+  Result<TlsIdentity> tls = TlsIdentity::read(resp.tls_certificate_file, resp.tls_key_file);
+  if (!tls) return tls.error();
+  return PortSecrets{std::move(*password), std::make_shared<const TlsIdentity>(std::move(*tls))};
+}
+
+/// Fails if clients would refuse the certificate because of its dates.
+Status check_certificate_dates(const RespSettings& resp, const PortSecrets& secrets) {
+  const std::string why = secrets.tls ? secrets.tls->invalid_at(std::time(nullptr)) : "";
+  if (why.empty()) return {};
+  return Error{ErrorCode::Configuration,
+               "[resp] tls_certificate_file: expected a valid certificate chain in " +
+                   resp.tls_certificate_file + ", found a certificate that " + why};
+}
+
+class RespPort final : public ClientPort, public Connection::Owner, public ClientServices {
+ public:
+  /// `stand_in` is what the facts refer to, if the port has no object.
+  RespPort(const ClientPortParts& parts, PortFacts facts, const PortSecrets& secrets,
+           std::unique_ptr<Object> stand_in = nullptr)
+      : ClientServices(parts.objects, std::move(facts)),
+        parts_(parts),
+        stand_in_(std::move(stand_in)),
+        metrics_(facts_.commands),
+        buffers_(parts.loop, facts_.node,
+                 buffer_limits(resp_of(parts.tables.deployment), memory_.limit),
+                 resp_of(parts.tables.deployment).request_timeout),
+        acceptor_(parts.loop, facts_.node,
+                  [this](int fd, const SocketAddress& peer) { on_connection(fd, peer); }) {
+    facts_.version = parts.process.version;
+    facts_.life = random_number();
+    parts.driver.attach_settled([this] { on_settled(); });
+    configure(resp_of(parts.tables.deployment), secrets);
+  }
+
+  /// The connections hold shares of `buffers_`.
+  ~RespPort() override {
+    parts_.driver.attach_settled({});
+    connections_.clear();
+  }
+
+  Status listen() override {
+    const std::string& address = parts_.tables.deployment.principals[parts_.self.value].resp;
+    if (Status listening = acceptor_.listen(address); !listening) return listening;
+    facts_.address = acceptor_.address();
+    memory_timer_.start_after(stored_data_interval);
+    return {};
+  }
+
+  void stop() override {
+    acceptor_.close();
+    memory_timer_.cancel();
+    stop_services();
+  }
+
+  bool idle() const override {
+    return std::none_of(connections_.begin(), connections_.end(),
+                        [](const auto& each) { return each.second->busy(); });
+  }
+
+  void add_metrics(MetricsText& out) const override {
+    metrics_.add_to(out, connections_.size(), statistics);
+    buffers_.add_metrics(out);
+    if (!tls_) return;
+    out.gauge("parley_resp_certificate_expiry_timestamp_seconds",
+              "The earliest expiry in the certificate chain of the Redis port.", {},
+              static_cast<double>(tls_->expiry()));
+  }
+
+  Result<Task> prepare_reload(const Deployment& next) override {
+    const Result<PortSecrets> secrets = read_port_secrets(resp_of(next));
+    if (!secrets) return secrets.error();
+    if (Status valid = check_certificate_dates(resp_of(next), *secrets); !valid)
+      return valid.error();
+    return Task{[this, resp = resp_of(next), read = *secrets] {
+      configure(resp, read);
+      fit_buffers(resp);
+    }};
+  }
+
+  ClientLoad load() const override {
+    return {connections_.size(), metrics_.commands_total(), metrics_.call_seconds(),
+            metrics_.out_of_memory_total()};
+  }
+
+  ClientUsage usage() const override {
+    return {metrics_.commands_by_name(), PortMetrics::errors_by_code(statistics),
+            tls_ ? std::optional{tls_->expiry()} : std::nullopt};
+  }
+
+  bool on_frame(PrincipalId from, ByteView frame) override { return peers_.on_frame(from, frame); }
+
+  void authorize(UserRequest request, Authorized done) const override {
+    authorize_request(parts_.objects, facts_, std::move(request), std::move(done));
+  }
+
+ private:
+  /// Open connections stay logged in, and keep their certificate, timeouts and request size limit.
+  void configure(const RespSettings& resp, const PortSecrets& secrets) {
+    facts_.request_timeout = resp.request_timeout;
+    memory_.limit = lowest_memory_limit();
+    facts_.limits = request_limits(resp, memory_.limit);
+    facts_.clients_max = resp.clients_max;
+    facts_.idle_timeout = resp.idle_timeout;
+    facts_.login_timeout = resp.login_timeout;
+    facts_.ordered_pipelines = resp.ordered_pipelines;
+    facts_.closes_on_outage = resp.closes_on_outage;
+    facts_.password = secrets.password;
+    tls_ = secrets.tls;
+    facts_.served = served_by_node(parts_.objects, resp);
+    for (const auto& [name, served] : facts_.served) {
+      if (served->elsewhere.empty()) metrics_.add_served(name);
+    }
+  }
+
+  void fit_buffers(const RespSettings& resp) {
+    buffers_.set_limits(buffer_limits(resp, memory_.available()), resp.request_timeout);
+  }
+
+  void follow_stored_data() {
+    if (parts_.driver.has_failed()) return;
+    memory_timer_.start_after(stored_data_interval);
+    const std::uint64_t before = memory_.available();
+    memory_.stored = 0;
+    for (const auto& each : parts_.objects.supervisors()) {
+      if (const ManagedObject* const state = each->replica())
+        memory_.stored += state->memory_used();
+    }
+    if (memory_.available() != before) fit_buffers(resp_of(parts_.tables.deployment));
+  }
+
+  void on_connection(int fd, const SocketAddress& peer) {
+    if (connections_.size() >= facts_.clients_max || is_reserved_descriptor(fd)) {
+      // Into the socket's empty buffer, so it is taken whole.
+      if (!tls_) write_some(fd, view_of("-ERR max number of clients reached\r\n"));
+      ::shutdown(fd, SHUT_WR);
+      metrics_.count_error(ErrorKind::ClientsMax);
+      return Descriptor{parts_.loop, fd, [] {}, [] {}}.close();
+    }
+    tune_link(fd);
+    metrics_.count_client();
+    const auto made = std::make_shared<Connection>(parts_.loop, fd, *this, facts_, *this,
+                                                   ++last_id_, peer.text());
+    connections_.emplace(last_id_, made);
+    made->start();
+  }
+
+  void submit(const std::shared_ptr<Connection>& connection, Ask ask) override {
+    router().set_sync_time(parts_.driver.sync_time());
+    const std::uint64_t size_max = memory_.call_size_max(!ask.scalar_replies);
+    if (ask.port != port_call || ask.value.size() <= size_max)
+      return router().submit(connection, std::move(ask));
+    const std::string why =
+        "OOM a request of " + std::to_string(ask.value.size()) + " bytes exceeds the " +
+        std::to_string(size_max) +
+        " bytes that this node has room for beside its data. Nothing was applied";
+    parts_.loop.post([caller = std::weak_ptr{connection},
+                      result = encode_result({CallResultKind::NotSupported, to_bytes(why)})] {
+      if (const std::shared_ptr<Connection> waiting = caller.lock()) waiting->answer(result);
+    });
+  }
+  void on_download(const std::shared_ptr<Connection>& connection) override {
+    downloads_.add(connection, parts_.objects.status(facts_.instance));
+  }
+  void on_gone(const Connection& connection) override { connections_.erase(connection.id()); }
+  const TlsIdentity* tls() const override { return tls_.get(); }
+  ClientBuffers& buffers() override { return buffers_; }
+
+  void observe_call(Duration took) override { metrics_.observe(took); }
+  void log_warning(const std::string& text) override { parley::log_warning(facts_.node, text); }
+  bool has_full_reply_buffers() override { return buffers_.replies().exceeded(); }
+  void on_subscriber_evicted(const ClientLink& link, bool overflows) override {
+    buffers_.report(overflows ? Overflow::Subscriber : Overflow::Replies, link.info().address);
+  }
+  ClusterView cluster_view() override { return view_of_cluster(parts_, facts_, facts_.instance); }
+
+  /// Nodes of earlier releases would not answer.
+  bool has_peers() override {
+    return cluster_version() >= cluster_version_waits && !peers_.reachable().empty();
+  }
+  void ask_peers(const Words& question, Duration timeout, const Ask::Done& done) override {
+    peers_.ask(question, timeout, done);
+  }
+  std::optional<std::uint64_t> draw_secret() override { return random_number(); }
+
+  PortStatus status() override {
+    const auto up = std::chrono::duration_cast<std::chrono::seconds>(SteadyClock::now() - started_);
+    rusage used{};
+    ::getrusage(RUSAGE_SELF, &used);
+    return {.unready_because = parts_.service.unready_because(),
+            .object = facts_.has_object() ? parts_.objects.status(facts_.instance)
+                                          : ObjectStatus{.cluster_version = 0},
+            .process = static_cast<std::uint64_t>(::getpid()),
+            .cpu_user_seconds = seconds(used.ru_utime),
+            .cpu_system_seconds = seconds(used.ru_stime),
+            .errors_total = metrics_.errors_total() - counted_before_.errors_total,
+            .uptime_seconds = static_cast<std::uint64_t>(up.count()),
+            .clients = connections_.size(),
+            .clients_total = metrics_.clients_total() - counted_before_.clients_total,
+            .commands_total = metrics_.commands_total() - counted_before_.commands_total,
+            .refused_clients_total =
+                metrics_.errors(ErrorKind::ClientsMax) - counted_before_.refused_clients_total,
+            .memory_bytes = resident_bytes()};
+  }
+
+  void reset_statistics() override {
+    ClientServices::reset_statistics();
+    counted_before_ = {.errors_total = metrics_.errors_total(),
+                       .clients_total = metrics_.clients_total(),
+                       .commands_total = metrics_.commands_total(),
+                       .refused_clients_total = metrics_.errors(ErrorKind::ClientsMax)};
+  }
+
+  void count_command(bool own, std::size_t index) override { metrics_.count_command(own, index); }
+  void count_error(ErrorKind kind) override { metrics_.count_error(kind); }
+  void count_out_of_memory() override { metrics_.count_out_of_memory(); }
+  void count_call(const std::string& name, CallOutcome outcome) override {
+    metrics_.count_call(name, outcome);
+  }
+
+  const ClientPortParts parts_;
+  std::unique_ptr<Object> stand_in_;
+  std::shared_ptr<const TlsIdentity> tls_;
+  PortMetrics metrics_;
+  PortStatus counted_before_{};  ///< The last CONFIG RESETSTAT.
+  ClientMemory memory_{lowest_memory_limit()};
+  LoopTimer memory_timer_{parts_.loop, [this] { follow_stored_data(); }};
+  ClientBuffers buffers_;
+  DownloadWatch downloads_{parts_.loop, facts_.node};
+  Acceptor acceptor_;
+  SteadyClock::time_point started_ = SteadyClock::now();
+  std::uint64_t last_id_ = parts_.self.value * client_ids_per_node;
+  PeerQueries peers_{
+      parts_, [this](const Words& question) { return answer_peer(facts_, *this, question); }};
+};
+
+/// Stands in for the object of a port that has none.
+class NoObject final : public Object {
+ public:
+  Bytes apply(ByteView /*method*/) override { return {}; }
+  void snapshot(Bytes& /*out*/) const override {}
+  bool restore(ByteView /*snapshot*/) override { return false; }
+  std::unique_ptr<Object> clone() const override { return std::make_unique<NoObject>(); }
+  std::optional<Bytes> parse_method(std::string_view /*words*/) const override { return {}; }
+  std::string describe(ByteView /*result*/) const override { return {}; }
+};
+
+std::unique_ptr<ClientPort> port_without_object(const ClientPortParts& parts,
+                                                const PortSecrets& secrets) {
+  const Deployment& deployment = parts.tables.deployment;
+  std::unique_ptr<Object> none = std::make_unique<NoObject>();
+  PortFacts facts{.node = deployment.principals[parts.self.value].name,
+                  .deployment = deployment.name,
+                  .object = *none,
+                  .replicated = *none,
+                  .commands = DataCommands{*none}};
+  return std::make_unique<RespPort>(parts, std::move(facts), secrets, std::move(none));
+}
+
+Error lacks_commands(const ObjectEntry& entry) {
+  return {ErrorCode::Configuration,
+          "[resp] object: expected an object that supports COMMAND, found '" + entry.name +
+              "' of type " + entry.object.name + "; list it in [resp] serve instead"};
+}
+
+}  // namespace
+
+Status check_resp_port(const Tables& tables) {
+  const Deployment& deployment = tables.deployment;
+  const RespSettings& resp = resp_of(deployment);
+  const InstanceRoute* instance = tables.instance(resp.object);
+  const auto has_port = [](const PrincipalEntry& principal) { return !principal.resp.empty(); };
+  if (std::ranges::none_of(deployment.principals, has_port)) return {};
+  const Result<PortSecrets> secrets = read_port_secrets(resp);
+  if (!secrets) return secrets.error();
+  if (Status valid = check_certificate_dates(resp, *secrets); !valid) return valid;
+  if (instance == nullptr) return {};
+  if (CallTarget::of_object(*tables.initial_state(instance->id)).commands() != nullptr) return {};
+  return lacks_commands(*deployment.object(instance->id));
+}
+
+Result<std::unique_ptr<ClientPort>> make_resp_port(const ClientPortParts& parts) {
+  const Deployment& deployment = parts.tables.deployment;
+  const PrincipalEntry& self = deployment.principals[parts.self.value];
+  if (self.resp.empty()) return std::unique_ptr<ClientPort>{};
+  const RespSettings& resp = resp_of(deployment);
+  const Result<PortSecrets> secrets = read_port_secrets(resp);
+  if (!secrets) return secrets.error();
+  // A start has no working certificate to keep, and the other members need this one's vote.
+  if (const Status valid = check_certificate_dates(resp, *secrets); !valid)
+    log_error(self.name, valid.error().message);
+  if (resp.object.empty()) return port_without_object(parts, *secrets);
+  const InstanceRoute* instance = parts.tables.instance(resp.object);
+  if (instance == nullptr || !instance->hosts.contains(parts.self)) {
+    return Error{ErrorCode::Configuration, "[resp] object: expected an object that " + self.name +
+                                               " hosts, found '" + resp.object + "'"};
+  }
+  if (parts.objects.target(instance->id).commands() == nullptr) {
+    return lacks_commands(*deployment.object(instance->id));
+  }
+  return std::unique_ptr<ClientPort>{
+      std::make_unique<RespPort>(parts, facts_of_object(parts.objects, instance->id), *secrets)};
+}
+
+}  // namespace parley::resp
