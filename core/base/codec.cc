@@ -4,15 +4,17 @@
 namespace parley {
 
 std::uint64_t Reader::long_varint() {
+  const std::size_t size_max = std::min<std::size_t>(in_.size(), 10);
   std::uint64_t value = 0;
-  for (unsigned shift = 0; shift < 64; shift += 7) {
-    const std::uint8_t byte = u8();
-    if (failed_) return 0;
-    const std::uint64_t part = byte & 0x7F;
-    if (shift == 63 && part > 1) break;  // More than 64 bits.
-    if (shift > 0 && byte == 0) break;   // Not the shortest form.
-    value |= part << shift;
-    if ((byte & 0x80) == 0) return value;
+#pragma GCC unroll 10
+  for (std::size_t i = 0; i < size_max; ++i) {
+    const std::uint64_t byte = in_[i];
+    value |= (byte & 0x7F) << (7 * i);
+    if (byte >= 0x80) continue;
+    if (i == 9 && byte > 1) break;  // More than 64 bits.
+    if (i > 0 && byte == 0) break;  // Not the shortest form.
+    in_ = in_.subspan(i + 1);
+    return value;
   }
   fail();
   return 0;

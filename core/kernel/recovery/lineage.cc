@@ -14,6 +14,7 @@ std::vector<NodeStart> StartsForm::read(Reader& in) const {
   std::vector<NodeStart> starts;
   const std::uint64_t count = in.varint();
   if (count == 0 || count > starts_max) in.fail();
+  starts.reserve(std::min<std::size_t>(count, in.remaining()));
   while (in.ok() && starts.size() < count) starts.push_back(read_message<NodeStart>(in));
   return starts;
 }
