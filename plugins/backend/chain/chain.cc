@@ -51,6 +51,10 @@ mastered::EpochBugs seeded_bugs() {
 
 }  // namespace
 
+std::unique_ptr<Machine> make_machine(const BackendSpec& spec, Shape shape) {
+  return std::make_unique<Chain>(spec.initial, options_of(spec, shape));
+}
+
 Chain::Chain(const Object& initial, const Options& options)
     : EpochBackend(initial, options, shared_notes(*options.notes), seeded_bugs()),
       shape_(options.shape),

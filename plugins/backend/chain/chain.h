@@ -188,4 +188,7 @@ class Chain final : public mastered::EpochBackend {
   Paths paths_;
 };
 
+/// A file that constructs the machine itself also compiles all inline code of EpochBackend.
+std::unique_ptr<Machine> make_machine(const BackendSpec& spec, Shape shape);
+
 }  // namespace parley::chain

@@ -16,7 +16,7 @@ class Factory final : public BackendFactory, public SettingsAdvisor {
   }
   std::uint32_t invokes_per_pull_max() const override { return 0; }
   std::unique_ptr<Machine> create(const BackendSpec& spec) const override {
-    return std::make_unique<Chain>(spec.initial, options_of(spec, Shape::Star));
+    return make_machine(spec, Shape::Star);
   }
 };
 

@@ -53,6 +53,10 @@ mastered::EpochBugs seeded_bugs() {
 
 }  // namespace
 
+std::unique_ptr<Machine> make_machine(const BackendSpec& spec) {
+  return std::make_unique<VerticalPaxos>(spec.initial, options_of(spec));
+}
+
 VerticalPaxos::VerticalPaxos(const Object& initial, const Options& options)
     : EpochBackend(initial, options, shared_notes, seeded_bugs()),
       write_quorum_(options.write_quorum),

@@ -190,4 +190,7 @@ class VerticalPaxos final : public mastered::EpochBackend {
   Role role_;
 };
 
+/// A file that constructs the machine itself also compiles all inline code of EpochBackend.
+std::unique_ptr<Machine> make_machine(const BackendSpec& spec);
+
 }  // namespace parley::vertical_paxos
