@@ -19,6 +19,7 @@ readonly build_packages=(
 readonly clang_versions=(19 20 21 22 18)
 # While this script exits with 101, installing a package starts no service (invoke-rc.d(8)).
 readonly service_policy=/usr/sbin/policy-rc.d
+package_lists_are_current=false
 
 has_apt() { type -P apt-get dpkg-query >/dev/null; }
 
@@ -120,9 +121,25 @@ as_root() {
   fi
 }
 
-# .ci/run starts two commands at once, and apt fails if it is already running. A lock on `dev` makes
-# the second command wait.
-apt_get() { as_root flock -o dev env DEBIAN_FRONTEND=noninteractive apt-get -q "$@"; }
+# apt_get ARGUMENT...: waits for as long as another process, such as unattended-upgrades, holds one
+# of apt's locks. apt's own timeout would cover dpkg's lock, but not that of the package lists.
+# The lock on `dev` keeps the two commands that .ci/run starts from reading half-written lists.
+apt_get() {
+  local errors status reported='' busy=$'Could not get lock [^\n]*'
+  while true; do
+    status=0
+    { errors=$(as_root flock -o dev env DEBIAN_FRONTEND=noninteractive LC_ALL=C PARLEY_SETUP=1 \
+      apt-get -q "$@" 2>&1 >&3 3>&-) || status=$?; } 3>&1
+    [[ $status != 0 && $errors =~ $busy ]] || break
+    if [[ ${BASH_REMATCH[0]} != "$reported" ]]; then
+      reported=${BASH_REMATCH[0]}
+      say "waiting until another process has finished with apt: $reported"
+    fi
+    sleep 5
+  done
+  [[ -z $errors ]] || printf '%s\n' "$errors" >&2
+  return "$status"
+}
 
 # ensure_packages REQUIREMENT...
 ensure_packages() {
@@ -134,7 +151,8 @@ ensure_packages() {
   ((${#missing[@]} > 0)) || return 0
   has_apt || fail_without \
     "this system has no apt; install its equivalents of these Debian packages:" "${missing[@]}"
-  apt_get update
+  $package_lists_are_current || apt_get update
+  package_lists_are_current=true
   known=$(offered_packages "${missing[@]}")
   for requirement in "${missing[@]}"; do
     if package=$(first_among "$requirement" "$known"); then
@@ -168,7 +186,9 @@ ensure_packages_quietly() {
   else
     (
       trap 'as_root rm -f "$service_policy"' EXIT
-      printf '#!/bin/sh\nexit 101\n' | as_root tee "$service_policy" >/dev/null
+      # An upgrade that apt_get waits for must still be able to restart its own services.
+      printf '#!/bin/sh\nif printenv PARLEY_SETUP >/dev/null; then exit 101; fi\n' |
+        as_root tee "$service_policy" >/dev/null
       as_root chmod 755 "$service_policy"
       ensure_packages "$@"
     )

@@ -48,6 +48,19 @@ with_apt() {
   refuses $'do not offer:\n  libboost1.81-dev or later' setup HAS=libboost1.74-dev
 }
 
+# Each command of the fake apt is refused twice before it ends with $RESULT.
+with_locked_apt() {
+  local offers='OFFERS=libboost1.81-dev libbotan-2-dev'
+  fake bin/sleep true
+  fake bin/apt-get 'echo -n x >>"$0.$2"
+    [[ $(<"$0.$2") != xxx* ]] || { echo "$2 ended" >&2; exit "$RESULT"; }
+    echo "E: Could not get lock /$2. It is held by process 7" >&2; exit 100'
+  setup "$offers" RESULT=0 2>output
+  [[ $(grep -c 'waiting until.*held by process 7' output) == 2 ]]
+  grep 'install ended' output
+  refuses 'update ended' setup "$offers" RESULT=100
+}
+
 ci_stages() {
   local failing stages=(lint prove 'sanitize '{--build-only,address,thread} setup test)
   mkdir ci
@@ -86,5 +99,6 @@ commits() {
 
 step "without apt, setup lists what is missing" without_apt
 step "with apt, setup installs what the system offers" with_apt
+step "setup waits for the locks of apt, and reports any other failure" with_locked_apt
 step "CI runs every stage once, and fails if any stage fails" ci_stages
 step "a clone and an archive know their commit, and a copy does not claim one" commits
