@@ -91,6 +91,14 @@ metric() {
   curl -fsS -m 5 "http://$(address_of "$1" metrics)/metrics" | sed -n "s/^$2\({.*}\)\? //p"
 }
 
+backup_covers() {
+  metric "$1" parley_backup_restorable_timestamp_seconds |
+    awk -v time="$2" '$1 > time { covered = 1 } END { exit !covered }'
+}
+
+# wait_for_backup NODE: waits until the node's continuous backup reaches the present moment.
+wait_for_backup() { eventually backup_covers "$1" "$(date +%s.%N)"; }
+
 # redis NODE COMMAND...
 redis() {
   local address

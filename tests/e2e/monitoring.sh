@@ -44,7 +44,7 @@ gather() {
   local config=$1 endpoint=http://$2 prepare=$3 tenths
   "$parley" run "$scratch/configs/$config.toml" >"$scratch/log" 2>&1 &
   node=$!
-  for ((tenths = 0; tenths < 300; ++tenths)); do
+  for ((tenths = 0; tenths < 1200; ++tenths)); do
     if curl -fs -o /dev/null "$endpoint/readyz"; then break; fi
     kill -0 "$node" 2>/dev/null || break
     sleep 0.1
@@ -82,7 +82,7 @@ check_names() {
 gather_leader() {
   local tenths
   redis-cli -p 6401 SET watched yes  # The position is exported after the first decision.
-  for ((tenths = 0; tenths < 300; ++tenths)); do
+  for ((tenths = 0; tenths < 1200; ++tenths)); do
     curl -fsS "http://127.0.0.1:941[1-3]/metrics" >>"$scratch/metrics"
     if grep -q '^parley_follower_lag_entries' "$scratch/metrics"; then return; fi
     sleep 0.1

@@ -86,12 +86,16 @@ std::string parley_for(const std::string& subcommand) {
 }
 
 bool eventually(const std::function<bool()>& condition) {
-  const auto limit = std::chrono::steady_clock::now() + patience;
-  while (!condition()) {
-    if (std::chrono::steady_clock::now() > limit) return false;
-    ::poll(nullptr, 0, poll_interval_ms);
+  using Clock = std::chrono::steady_clock;
+  const auto limit = Clock::now() + patience;
+  for (int attempts = 1;; ++attempts) {
+    const auto began = Clock::now();
+    if (condition()) return true;
+    if (Clock::now() > limit) return false;
+    // A costly condition, such as one that starts a process, would slow down what it waits for.
+    const auto cost_ms = static_cast<int>((Clock::now() - began) / std::chrono::milliseconds{1});
+    ::poll(nullptr, 0, std::clamp(cost_ms * std::min(attempts, 8), poll_interval_ms, 200));
   }
-  return true;
 }
 
 Process::Process(const std::vector<std::string>& arguments, std::filesystem::path output,

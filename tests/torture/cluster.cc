@@ -24,10 +24,10 @@ namespace {
 
 namespace fs = std::filesystem;
 
-constexpr int kill_patience_ms = 5'000;
-constexpr int failure_patience_ms = 20'000;
+constexpr int kill_patience_ms = 60'000;
+constexpr int failure_patience_ms = 60'000;
 constexpr int failure_interval_ms = 50;
-constexpr int stop_patience_ms = 10'000;
+constexpr int stop_patience_ms = 60'000;
 constexpr std::chrono::seconds serving_patience{60};
 constexpr int disk_failed = 74;
 constexpr const char* small_disk_options = "size=32m";

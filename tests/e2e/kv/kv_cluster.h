@@ -19,7 +19,8 @@ class KvCluster : public ::testing::Test, public ProcessCluster {
  protected:
   /// `resp`: more lines of the deployment's [resp].
   explicit KvCluster(const std::string& resp = {}) : ProcessCluster("kv.toml") {
-    std::ofstream{file()} << store_text({.tail = "request_timeout = \"3s\"\n" + resp});
+    // A slow machine must not make a request fail.
+    std::ofstream{file()} << store_text({.tail = "request_timeout = \"30s\"\n" + resp});
   }
 
   void SetUp() override {

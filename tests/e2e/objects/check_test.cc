@@ -62,7 +62,11 @@ TEST(CheckTest, AViolationEndsTheProcessAndSaysWhatAndWhere) {
   Process all{{"run", file}, cluster.folder() / "all.log"};
   torture::RespClient client;
   // Its first leader needs no votes but its own, and so may end it before this.
-  if (eventually([&] { return client.connect(cluster.resp("r1"), std::chrono::seconds{1}); })) {
+  ASSERT_TRUE(eventually([&] {
+    return client.connect(cluster.resp("r1"), std::chrono::seconds{1}) ||
+           all.output().find("parley: refinement") != std::string::npos;
+  }));
+  if (client.connected()) {
     EXPECT_NE(client.commands({{"INCR", "n"}}, std::chrono::seconds{10}).kind,
               torture::RespReply::Kind::Integer);
   }

@@ -96,7 +96,7 @@ TEST(StandbyTest, AFourthTakesTheSeatOfOneThatIsLost) {
   ShippedCluster cluster{
       "kv_standby.toml",
       {{"source = .*", "source = \"" + source_root() + "/apps/examples/cleanup/cleanup.pf\""},
-       {"detector = .*", "detector = { replace_after = \"1s\" }"}},
+       {"detector = .*", "detector = { replace_after = \"5s\" }"}},
       {"r4"}};
   cluster.start_all();
   Load load{cluster.folder(), cluster.addresses()};

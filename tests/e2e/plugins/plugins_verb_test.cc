@@ -114,10 +114,10 @@ TEST(PluginsVerbTest, ValidateNamesTheSignalThatAPluginDiedOf) {
 }
 
 TEST(PluginsVerbTest, ValidateStopsAPluginThatHangs) {
-  const Finished run = plugins("validate --json --time-limit 1 " + fixture("hanging_library"));
+  const Finished run = plugins("validate --json --time-limit 5 " + fixture("hanging_library"));
   EXPECT_EQ(run.status, 1);
   EXPECT_EQ(only_failure(Json::parse(run.output)).value("detail", ""),
-            "ran for more than 1 s" + while_loading);
+            "ran for more than 5 s" + while_loading);
 }
 
 TEST(PluginsVerbTest, ValidateFailsAPluginThatLeavesBeforeItsSuite) {
@@ -132,17 +132,15 @@ TEST(PluginsVerbTest, ValidateLeavesNoProcessBehind) {
   const fs::path id_file = fs::path(testing::TempDir()) / "parley-forked-id";
   fs::remove(id_file);
   ASSERT_EQ(::setenv("PARLEY_FORKED_ID", id_file.c_str(), 1), 0);
-  const Finished run = plugins("validate --json --time-limit 2 " + fixture("forking_library"));
+  const Finished run = plugins("validate --json --time-limit 5 " + fixture("forking_library"));
   ::unsetenv("PARLEY_FORKED_ID");
   EXPECT_EQ(run.status, 1);
-  EXPECT_EQ(only_failure(Json::parse(run.output)).value("detail", ""), "ran for more than 2 s");
+  EXPECT_EQ(only_failure(Json::parse(run.output)).value("detail", ""), "ran for more than 5 s");
   pid_t forked = 0;
   ASSERT_TRUE(std::ifstream{id_file} >> forked);
   fs::remove(id_file);
   // A signal arrives some time after it is sent.
-  bool gone = false;
-  for (int i = 0; i < 10'000 && !gone; ++i) gone = !is_running(forked);
-  EXPECT_TRUE(gone) << forked;
+  EXPECT_TRUE(e2e::eventually([&] { return !is_running(forked); })) << forked;
 }
 
 TEST(PluginsVerbTest, ValidateFindsABrokenRule) {

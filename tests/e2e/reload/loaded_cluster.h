@@ -88,8 +88,6 @@ class IncrementLoad {
 class LoadedCluster : public KvCluster {
  protected:
   LoadedCluster() {
-    // A slow machine must not make a request fail.
-    edit("request_timeout = \"3s\"", "request_timeout = \"30s\"");
     std::filesystem::create_directory(directory_ / "plugins");
     // Each program that parley_for() returns finds the built-in plugins of its own build.
     edit(build_root() + "/plugins", "plugins");

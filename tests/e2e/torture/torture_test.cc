@@ -137,7 +137,7 @@ TEST_F(CampaignTest, ADeadlineIsInTheHistoryFromItsMomentOn) {
 
 TEST_F(CampaignTest, FindsAStoreThatForgets) {
   Child run =
-      campaign({"--seconds", "3", "--seed", "1", "--faults", "crash_all", "--store", "memory"});
+      campaign({"--rounds", "4", "--seed", "1", "--faults", "crash_all", "--store", "memory"});
   EXPECT_EQ(run.wait(patience_ms), 1) << output();
   EXPECT_NE(output().find("was acknowledged but is lost"), std::string::npos) << output();
   EXPECT_NE(output().find("NOT LINEARIZABLE"), std::string::npos) << output();

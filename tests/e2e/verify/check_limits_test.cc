@@ -57,7 +57,7 @@ TEST_F(CheckLimitsTest, TheTimeLimitEndsSetUp) {
 
 TEST_F(CheckLimitsTest, TheTimeLimitEndsTheAnalysisOfLeadsTo) {
   const std::string property = std::string{"PROPERTY L == TRUE LEADSTO NOT "} + endless + ';';
-  expect_undecided(check("done <- TRUE;", property, "--time-limit 1 --json --test one"), "time", 1);
+  expect_undecided(check("done <- TRUE;", property, "--time-limit 5 --json --test one"), "time", 1);
 }
 
 TEST_F(CheckLimitsTest, TheMemoryLimitEndsOneStepAndLaterTestsAreUndecided) {

@@ -673,9 +673,9 @@ TEST_F(RelayedLinksTest, KeepalivesDoNotSustainAStreamThatLostPartOfAFrame) {
 }
 
 TEST_F(RelayedLinksTest, AFrameThatTakesLongerThanEveryTimeoutArrives) {
-  patience_.frame = 1500ms;
-  link(1500ms);
-  relay_.bytes_per_ms = 1'000;
+  patience_.frame = 5s;
+  link(5s);
+  relay_.bytes_per_ms = 300;
   links_a_->send(b, frame(std::string(2'000'000, 'x')));
   links_a_->flush();
   EXPECT_TRUE(run_until(loop_, [&] { return !at_b_.frames.empty(); }));
@@ -683,11 +683,11 @@ TEST_F(RelayedLinksTest, AFrameThatTakesLongerThanEveryTimeoutArrives) {
 }
 
 TEST_F(RelayedLinksTest, BackpressureDoesNotCutALink) {
-  patience_.frame = 1500ms;
-  link(1500ms);
+  patience_.frame = 5s;
+  link(5s);
   at_b_.is_congested = true;
   ASSERT_TRUE(sends(*links_a_, b, at_b_, "pauses the link"));
-  run_for(2500ms);
+  run_for(8s);
   EXPECT_TRUE(links_b_->hears(a));
   at_b_.is_congested = false;
   links_b_->resume(a);

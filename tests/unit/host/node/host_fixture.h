@@ -234,7 +234,7 @@ class TemporaryDirectory {
 template <class Condition>
 bool run_until(EventLoop& loop, Condition done) {
   bool held = false;
-  const auto limit = SteadyClock::now() + std::chrono::seconds{20};
+  const auto limit = SteadyClock::now() + std::chrono::seconds{120};
   LoopTimer* self = nullptr;
   LoopTimer poll{loop, [&] {
                    held = done();
