@@ -9,6 +9,7 @@ option(PARLEY_TESTS "Build the tests" ${PROJECT_IS_TOP_LEVEL})
 option(PARLEY_INSTALL "Generate the install rules" ${PROJECT_IS_TOP_LEVEL})
 option(PARLEY_FUZZ "Build the fuzzers for libFuzzer (clang only)" OFF)
 set(PARLEY_SANITIZE "" CACHE STRING "address,undefined or thread")
+option(PARLEY_SANITIZE_FULL "Add the checks and plugins that make a sanitizer build slow" OFF)
 
 # As a subproject, Parley uses the build type and flags of the project that includes it, changes
 # none of that project's settings, and builds only the targets that the project depends on.
@@ -75,9 +76,9 @@ add_subdirectory(core)
 add_subdirectory(plugins)
 add_subdirectory(oracle)
 add_subdirectory(apps)
-# These plugins are compiled from sources. A sanitizer build leaves them out, because it would have
-# to build the whole command to compile them; its tests interpret the sources.
-if(NOT PARLEY_SANITIZE)
+# These plugins are compiled from sources. CI's sanitizer builds leave them out, because they would
+# have to build the whole command to compile them; their tests interpret the sources.
+if(NOT PARLEY_SANITIZE OR PARLEY_SANITIZE_FULL)
   parley_add_program(pbft ${PARLEY_EXAMPLES}/pbft/pbft.mommie)
   parley_add_program(hotstuff ${PARLEY_EXAMPLES}/hotstuff/hotstuff.mommie)
   parley_add_program(kvlock_kv ${PARLEY_EXAMPLES}/kvlock/kvlock.ado ADO KV)

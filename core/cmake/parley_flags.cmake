@@ -35,8 +35,10 @@ if(PARLEY_SANITIZE)
     add_compile_options(-fno-sanitize-recover=undefined)
     # These checks guard nearly every use of a pointer and would double the compile time. ASan
     # reports the null pointers, overflows and dangling objects that they would find. A misaligned
-    # access, or a wrong downcast within bounds, goes undetected.
-    add_compile_options(-fno-sanitize=null,alignment,pointer-overflow,object-size,vptr)
+    # access, or a wrong downcast within bounds, is found only by `./dev check-release`.
+    if(NOT PARLEY_SANITIZE_FULL)
+      add_compile_options(-fno-sanitize=null,alignment,pointer-overflow,object-size,vptr)
+    endif()
   endif()
 endif()
 

@@ -7,8 +7,8 @@
 #include "apps/lang/mommie/front/parser.h"
 #include "apps/parley/language/frame_reader.h"
 #include "apps/parley/language/server.h"
+#include "tests/fixtures/mommie_sources.h"
 #include "tests/fuzz/fuzzer.h"
-#include "tests/unit/lang/mommie/sources.h"
 
 namespace parley::fuzz {
 namespace {

@@ -35,7 +35,7 @@ build_packages() {
 
 test_authenticators() {
   in_clone ./dev build unit_plugins_authenticator_test
-  in_clone build/bin/unit_plugins_authenticator_test
+  in_clone build/bin/plugin_tests --area=unit/plugins/authenticator
 }
 
 install_package() {

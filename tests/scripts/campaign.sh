@@ -71,7 +71,7 @@ campaign_redis() {
       build/bin/parley simulate "$plan" --byzantine 1 --seeds "$seeds" --jobs "$(nproc)" || status=1
     fi
   done
-  build/bin/sim_redis_test --gtest_filter='*Found' || status=1
+  build/bin/simulation_tests --area=sim/redis --gtest_filter='*Found' || status=1
   return "$status"
 }
 
@@ -85,7 +85,7 @@ campaign_operator() {
       tests/sim/operator/plan.toml >"$plan"
     build/bin/parley simulate "$plan" --ideal --seeds "$seeds" --jobs "$(nproc)" || status=1
   done
-  build/bin/sim_operator_test --gtest_filter='*Found' || status=1
+  build/bin/simulation_tests --area=sim/operator --gtest_filter='*Found' || status=1
   return "$status"
 }
 
@@ -119,7 +119,7 @@ campaign_apply() {
       done
     done
   done
-  build/bin/sim_reload_test --gtest_filter='Apply*Found' || status=1
+  build/bin/simulation_tests --area=sim/reload --gtest_filter='Apply*Found' || status=1
   return "$status"
 }
 
@@ -182,15 +182,15 @@ campaign_explore() {
   build/bin/parley explore configs/register.toml
   say "searching the object model with four nodes and membership changes"
   compile build explore_models_test
-  PARLEY_LARGE_MODELS=1 build/bin/explore_models_test --gtest_filter='*OfFour'
+  PARLEY_LARGE_MODELS=1 build/bin/protocol_tests --area=explore/models --gtest_filter='*OfFour'
   say "comparing the explorer's reductions on random protocols"
   compile build unit_lab_test
-  PARLEY_EXPLORE_SYSTEMS=${PARLEY_EXPLORE_SYSTEMS:-10000} build/bin/unit_lab_test \
-    --gtest_filter='ExplorerReductionsTest.*'
+  PARLEY_EXPLORE_SYSTEMS=${PARLEY_EXPLORE_SYSTEMS:-10000} build/bin/lab_tests \
+    --area=unit/lab --gtest_filter='ExplorerReductionsTest.*'
   say "following runs of real nodes in the model of parley check"
   compile build explore_programs_test
-  PARLEY_COVERAGE_PROGRAMS=${PARLEY_COVERAGE_PROGRAMS:-2000} build/bin/explore_programs_test \
-    --gtest_filter='*CoverageTest.*'
+  PARLEY_COVERAGE_PROGRAMS=${PARLEY_COVERAGE_PROGRAMS:-2000} build/bin/lab_tests \
+    --area=explore/programs --gtest_filter='*CoverageTest.*'
 }
 
 # Compares interpreted and compiled programs step by step, in a separate build folder.
@@ -199,10 +199,11 @@ campaign_programs() {
   for ((seed = 1; seed <= count; seed += batch)); do
     say "random programs $seed to $((seed + batch - 1)) of $count"
     cmake -S . -B build-programs -G Ninja -DPARLEY_RANDOM_SEED="$seed" \
-      -DPARLEY_RANDOM_PROGRAMS="$batch" -DPARLEY_OPTIMIZE_PROGRAMS=ON >/dev/null
+      -DPARLEY_RANDOM_PROGRAMS="$batch" -DPARLEY_OPTIMIZE_PROGRAMS=ON \
+      -DPARLEY_TEST_AREAS='fuzz/(programs|protocols)' >/dev/null
     compile build-programs fuzz_programs_test fuzz_protocols_test
-    build-programs/bin/fuzz_programs_test --gtest_brief=1
-    build-programs/bin/fuzz_protocols_test --gtest_brief=1
+    build-programs/bin/fuzz_tests --area=fuzz/programs --gtest_brief=1
+    build-programs/bin/language_tests --area=fuzz/protocols --gtest_brief=1
   done
 }
 
@@ -210,8 +211,8 @@ campaign_programs() {
 campaign_models() {
   configure_gcc
   compile build explore_programs_test
-  PARLEY_MODELS=${PARLEY_MODELS:-20000} build/bin/explore_programs_test \
-    --gtest_filter='RandomModelsTest.*'
+  PARLEY_MODELS=${PARLEY_MODELS:-20000} build/bin/lab_tests \
+    --area=explore/programs --gtest_filter='RandomModelsTest.*'
 }
 
 # Ten minutes of the same load on real processes, whose memory must not grow.
@@ -268,7 +269,7 @@ campaign_fuzz() {
   compile build-fuzz fuzzers
   for name in build-fuzz/bin/fuzz_*; do
     name=$(basename "$name")
-    if [[ $name == *_test ]]; then continue; fi
+    if [[ $name == *_tests ]]; then continue; fi
     mkdir -p "build-fuzz/corpus/$name"
     say "$name for $seconds seconds"
     campaign_fuzz_one "$name" "$seconds"

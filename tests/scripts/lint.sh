@@ -30,6 +30,12 @@ shell_scripts() {
 
 without_exempt() { grep -v -x -F -f "$lint_exempt" || (($? == 1)); }
 
+linted_files() {
+  { cpp_sources && shell_scripts; } | without_exempt
+  javascript_sources
+  find_sources -name '*.py' -o -name '*.rb'
+}
+
 # A stale entry would exempt a future file of the same name.
 check_exempt_list() {
   local file status=0
@@ -120,20 +126,16 @@ verb_lint() {
   verb_setup
   ensure_packages clang-format shellcheck "$(any_of "${clang_tidy_versions[@]/#/clang-tidy-}")"
   check_exempt_list || failed+=("the exempt list")
-  if (($# > 0)); then
-    mapfile -t sources < <(printf '%s\n' "$@" | grep -E '\.(cc|h|c|c\.in)$')
-    mapfile -t scripts < <(printf '%s\n' "$@" | grep -v -E '\.(cc|h|c|c\.in|c?js|ts|py|rb)$')
-    mapfile -t javascript < <(printf '%s\n' "$@" | grep -E '\.(c?js|ts)$')
-    mapfile -t python_files < <(printf '%s\n' "$@" | grep '\.py$')
-    mapfile -t ruby_files < <(printf '%s\n' "$@" | grep '\.rb$')
-  else
-    mapfile -t sources < <(cpp_sources | without_exempt)
-    mapfile -t scripts < <(shell_scripts | without_exempt)
-    mapfile -t javascript < <(javascript_sources)
-    mapfile -t python_files < <(find_sources -name '*.py')
-    mapfile -t ruby_files < <(find_sources -name '*.rb')
-    ((${#sources[@]} > 0 && ${#scripts[@]} > 0)) || fail "lint found no files to check"
+  if (($# == 0)); then
+    mapfile -t sources < <(linted_files)
+    ((${#sources[@]} > 0)) || fail "lint found no files to check"
+    set -- "${sources[@]}"
   fi
+  mapfile -t sources < <(printf '%s\n' "$@" | grep -E '\.(cc|h|c|c\.in)$')
+  mapfile -t scripts < <(printf '%s\n' "$@" | grep -v -E '\.(cc|h|c|c\.in|c?js|ts|py|rb)$')
+  mapfile -t javascript < <(printf '%s\n' "$@" | grep -E '\.(c?js|ts)$')
+  mapfile -t python_files < <(printf '%s\n' "$@" | grep '\.py$')
+  mapfile -t ruby_files < <(printf '%s\n' "$@" | grep '\.rb$')
   if ((${#scripts[@]} > 0)); then
     say "shellcheck on ${#scripts[@]} scripts"
     shellcheck "${scripts[@]}" || failed+=(shellcheck)

@@ -3,7 +3,7 @@
 #
 # `./dev check-release`: the checks that a release needs in addition to CI. Sourced by `dev`.
 
-readonly release_stages=(packages benchmarks backends upgrade distribution)
+readonly release_stages=(sanitizers packages benchmarks backends upgrade distribution)
 readonly previous_release=e11019e1
 
 # The tests in tests/packaging would skip themselves, which must not pass for a release check.
@@ -34,6 +34,7 @@ verb_check_release() {
   mkdir -p build
   for name in "$@"; do
     case $name in
+      sanitizers) stage ./dev sanitize full ;;
       packages) stage ./dev package test ;;
       benchmarks) stage ./dev bench smoke ;;
       backends)

@@ -14,7 +14,7 @@ record_stage() {
     result=FAILED
     stages_status=1
   fi
-  stage_results+=("$(printf '%-34s %s after %d s' "$1" "$result" "$((SECONDS - $3))")")
+  stage_results+=("$(printf '%-34.34s %s after %d s' "$1" "$result" "$((SECONDS - $3))")")
 }
 
 # stage COMMAND...

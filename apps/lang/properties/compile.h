@@ -3,9 +3,6 @@
 // The front end as one function: source -> files -> tokens -> tree -> protocols.
 #pragma once
 
-#include <algorithm>
-#include <iterator>
-
 #include "apps/lang/properties/files.h"
 #include "apps/lang/properties/front/analyze.h"
 #include "apps/lang/properties/front/parser.h"
@@ -22,24 +19,7 @@ struct CompiledSource {
 /// Total: any text may come; with_files() has to have completed it. All faults of a stage are
 /// reported; names and types are looked at even where the tree has holes, so that an editor sees
 /// everything at once.
-inline CompiledSource compile(const SourceText& source, Diagnostics& diagnostics,
-                              const Options& options = {}) {
-  CompiledSource result;
-  std::uint32_t number = 0;
-  for (const SourceText& file : files_of(source)) {
-    Tokens tokens = tokenize(file, diagnostics, number);
-    syntax::Unit tree = parse(tokens, diagnostics);
-    std::move(tree.protocols.begin(), tree.protocols.end(),
-              std::back_inserter(result.tree.protocols));
-    result.tree.extended.push_back(tokens.extended);
-    if (number++ == 0) result.tokens = std::move(tokens);
-  }
-  const bool whole = !diagnostics.has_errors();
-  // What a hole in the tree leads to is no news, so those findings are dropped.
-  Diagnostics unsaid;
-  result.analysis = analyze(result.tree, options, whole ? diagnostics : unsaid);
-  result.ok = whole && !diagnostics.has_errors();
-  return result;
-}
+CompiledSource compile(const SourceText& source, Diagnostics& diagnostics,
+                       const Options& options = {});
 
 }  // namespace parley::properties

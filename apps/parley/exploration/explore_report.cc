@@ -6,14 +6,10 @@
 #include "apps/text/json_writer.h"
 #include "apps/text/quantity.h"
 
+#include "apps/text/comma_separated.h"
+
 namespace parley {
 namespace {
-
-std::string joined(const std::vector<std::string>& words) {
-  std::string text;
-  for (const std::string& word : words) text += (text.empty() ? "" : ", ") + word;
-  return text;
-}
 
 std::string story_as_text(const Counterexample& story) {
   std::string text =
@@ -66,7 +62,7 @@ std::string as_text(const ExploreReport& report) {
   const Exploration& found = report.found;
   if (report.instance.empty()) {
     return fmt::format("undecided: bounds were hit ({}) while the deployment was loaded\n",
-                       joined(found.bounds_hit));
+                       comma_separated(found.bounds_hit));
   }
   const bool program = report.backend == "program";
   std::string text =
@@ -89,11 +85,11 @@ std::string as_text(const ExploreReport& report) {
   if (!report.left_out.empty()) {
     text += fmt::format(
         "  not checked, because they read more than variables (use `parley check`): {}\n",
-        joined(report.left_out));
+        comma_separated(report.left_out));
   }
   if (!report.properties_left_out.empty()) {
     text += fmt::format("  not checked by this command (use `parley check` or `simulate`): {}\n",
-                        joined(report.properties_left_out));
+                        comma_separated(report.properties_left_out));
   }
   text +=
       fmt::format("  {}, {}, {} unexplored\n", quantity(found.local_states, "local state"),
@@ -103,7 +99,7 @@ std::string as_text(const ExploreReport& report) {
   if (found.counterexample) return story_as_text(*found.counterexample) + text;
   if (found.exhausted()) return "no violation: every behaviour was explored\n" + text;
   return fmt::format("undecided: bounds were hit ({}); no violation so far\n",
-                     joined(found.bounds_hit)) +
+                     comma_separated(found.bounds_hit)) +
          text;
 }
 

@@ -21,7 +21,7 @@ namespace parley {
 namespace {
 
 /// What a running deployment's Oracle knows, or one of several.
-struct Reading {
+struct OracleReading {
   Deployment deployment;
   oracle::Oracle oracle{};
   std::optional<HttpObjectClient> client{};
@@ -90,11 +90,11 @@ Result<const ObjectEntry*> find_oracle(const Deployment& deployment, const std::
 }
 
 /// The exit code after a failure, which is said.
-std::variant<Reading, int> read_oracle(const OracleRequest& request) {
+std::variant<OracleReading, int> read_oracle(const OracleRequest& request) {
   auto opening =
       open_applied(request.deployment, {.directories = request.directories, .json = request.json});
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
-  Reading reading{.deployment = std::get<OpenedDeployment>(opening).deployment};
+  OracleReading reading{.deployment = std::get<OpenedDeployment>(opening).deployment};
   const Result<const ObjectEntry*> found = find_oracle(reading.deployment, request.oracle);
   if (!found) {
     return fail(exit_code::configuration, request.deployment + ": " + found.error().message,
@@ -134,7 +134,7 @@ struct Outsiders {
   std::vector<std::pair<std::string, std::string>> not_admitted{};
 };
 
-Outsiders outsiders_of(const Reading& reading, InstanceId program) {
+Outsiders outsiders_of(const OracleReading& reading, InstanceId program) {
   Outsiders outsiders;
   const oracle::Map& map = *reading.oracle.map(program);
   const auto& strangers = reading.oracle.strangers(program);
@@ -152,7 +152,8 @@ Outsiders outsiders_of(const Reading& reading, InstanceId program) {
 }
 
 /// Such as "the hierarchy" or "group 2 of level 1 (c4 to c6)".
-std::string name_of_lost(const Reading& reading, const oracle::Map& map, const Entity& entity) {
+std::string name_of_lost(const OracleReading& reading, const oracle::Map& map,
+                         const Entity& entity) {
   if (entity.is_root()) return reading.is_of_one_domain ? "the domain" : "the hierarchy";
   const std::uint32_t level = oracle::level_of(entity.id);
   std::uint64_t width = 1;
@@ -164,7 +165,7 @@ std::string name_of_lost(const Reading& reading, const oracle::Map& map, const E
                      reading.component(PrincipalId{static_cast<std::uint32_t>(last)}));
 }
 
-nlohmann::json losses_as_json(const Reading& reading, const oracle::Map& map) {
+nlohmann::json losses_as_json(const OracleReading& reading, const oracle::Map& map) {
   nlohmann::json losses = nlohmann::json::array();
   for (const SharedEntity& entity : map.lost_entities()) {
     nlohmann::json loss = {{"entity", name_of_lost(reading, map, *entity)},
@@ -176,7 +177,7 @@ nlohmann::json losses_as_json(const Reading& reading, const oracle::Map& map) {
   return losses;
 }
 
-nlohmann::json status_as_json(const Reading& reading, InstanceId program) {
+nlohmann::json status_as_json(const OracleReading& reading, InstanceId program) {
   const oracle::Map& map = *reading.oracle.map(program);
   const Outsiders outsiders = outsiders_of(reading, program);
   nlohmann::json not_admitted = nlohmann::json::array();
@@ -194,7 +195,7 @@ nlohmann::json status_as_json(const Reading& reading, InstanceId program) {
           {"lost", losses_as_json(reading, map)}};
 }
 
-std::string status_as_text(const Reading& reading, InstanceId program) {
+std::string status_as_text(const OracleReading& reading, InstanceId program) {
   const oracle::Map& map = *reading.oracle.map(program);
   std::string text = fmt::format(
       "program {}: map {}, {} of {}, {}\n", reading.name_of(program), map.number(), map.present(),
@@ -223,7 +224,7 @@ std::string status_as_text(const Reading& reading, InstanceId program) {
 int oracle_status(const OracleRequest& request) {
   const auto read = read_oracle(request);
   if (const int* exit = std::get_if<int>(&read)) return *exit;
-  const Reading& reading = std::get<Reading>(read);
+  const OracleReading& reading = std::get<OracleReading>(read);
   nlohmann::json all = nlohmann::json::array();
   for (const InstanceId program : reading.oracle.hierarchies()) {
     if (request.json) {
@@ -243,7 +244,7 @@ int oracle_status(const OracleRequest& request) {
 int oracle_map(const OracleRequest& request) {
   const auto read = read_oracle(request);
   if (const int* exit = std::get_if<int>(&read)) return *exit;
-  const Reading& reading = std::get<Reading>(read);
+  const OracleReading& reading = std::get<OracleReading>(read);
   const std::vector<InstanceId> programs = reading.oracle.hierarchies();
   const auto wanted = std::find_if(programs.begin(), programs.end(), [&](InstanceId program) {
     return request.program.empty() || reading.name_of(program) == request.program;
@@ -269,7 +270,7 @@ int oracle_map(const OracleRequest& request) {
 int oracle_evict(const OracleRequest& request) {
   auto read = read_oracle(request);
   if (const int* exit = std::get_if<int>(&read)) return *exit;
-  Reading& reading = std::get<Reading>(read);
+  OracleReading& reading = std::get<OracleReading>(read);
   bool is_known = false;
   for (const InstanceId program : reading.oracle.hierarchies()) {
     // Also who takes no part any more by this file.

@@ -153,7 +153,7 @@ std::string words_of(const Tables& tables, const std::string& instance,
   return mommie::words_of({program, principals}, type, record);
 }
 
-std::optional<Bytes> content_of(const std::filesystem::path& file) {
+std::optional<Bytes> read_evidence_file(const std::filesystem::path& file) {
   std::ifstream in{file, std::ios::binary};
   std::ostringstream content;
   content << in.rdbuf();
@@ -208,7 +208,7 @@ void print(const EvidenceRequest& request, const Evidence& evidence, const Judge
 }  // namespace
 
 int verify_evidence(const EvidenceRequest& request) {
-  const std::optional<Bytes> content = content_of(request.file);
+  const std::optional<Bytes> content = read_evidence_file(request.file);
   if (!content) return fail(exit_code::io, request.file.string() + ": cannot be read");
   const std::optional<Evidence> evidence = decode_evidence(*content);
   if (!evidence) {

@@ -25,7 +25,7 @@ namespace {
 using Json = nlohmann::json;
 
 /// Longer than a node takes to say that it has nothing to say.
-constexpr Duration answer_patience = 30s;
+constexpr Duration program_timeout = 30s;
 
 /// In hexadecimal, such a file still fits the limit for the text of an input.
 constexpr std::size_t argument_file_size_max = std::size_t{120} << 10;
@@ -130,7 +130,7 @@ int submit_input(const ProgramRequest& request, const std::string& input, const 
   const std::variant<Address, int> address = address_of(request);
   if (const int* exit = std::get_if<int>(&address)) return *exit;
   const auto& [node, program] = std::get<Address>(address);
-  const Result<HttpAnswer> answer = node.ask("POST", program + "input", input, answer_patience);
+  const Result<HttpAnswer> answer = node.ask("POST", program + "input", input, program_timeout);
   if (!answer) return fail(exit_code::unavailable, answer.error().message, request.json);
   if (answer->status != 200)
     return fail(exit_of(*answer), request.node + ": " + reason_of(*answer), request.json);
@@ -146,7 +146,7 @@ int watch_program(const ProgramRequest& request, const WatchRequest& watch) {
   bool is_first = true;
   for (std::uint64_t left = watch.count;; is_first = false) {
     const Result<HttpAnswer> answer =
-        node.ask("GET", program + "events" + after, {}, answer_patience);
+        node.ask("GET", program + "events" + after, {}, program_timeout);
     if (!answer) return fail(exit_code::unavailable, answer.error().message, request.json);
     if (answer->status != 200)
       return fail(exit_of(*answer), request.node + ": " + reason_of(*answer), request.json);

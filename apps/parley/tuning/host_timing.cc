@@ -100,7 +100,7 @@ std::int64_t time_append(std::size_t size) {
   std::array<Duration, 15> times{};
   for (Duration& time : times) {
     const Duration began = thread_cpu_time();
-    if (write(fileno(file), bytes.data(), size) < 0 || fdatasync(fileno(file)) != 0) break;
+    if (::write(fileno(file), bytes.data(), size) < 0 || fdatasync(fileno(file)) != 0) break;
     time = thread_cpu_time() - began;
   }
   static_cast<void>(std::fclose(file));

@@ -92,7 +92,7 @@ std::vector<Chain> chains() {
   };
 }
 
-class ChainTest : public testing::TestWithParam<Chain> {};
+class ChainTest : public ::testing::TestWithParam<Chain> {};
 
 TEST_P(ChainTest, DeliversTheSameStatementsOnAHostileNetwork) {
   for (std::uint64_t seed = 0; seed < repetitions(10); ++seed) {
@@ -146,7 +146,7 @@ TEST_P(ChainTest, ItsSettingsSurviveATrace) {
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(Every, ChainTest, testing::ValuesIn(chains()),
+INSTANTIATE_TEST_SUITE_P(Every, ChainTest, ::testing::ValuesIn(chains()),
                          [](const auto& chain) { return std::string{chain.param.name}; });
 
 TEST(DisseminationTest, StatementsSurviveReloadsBetweenChains) {
@@ -284,7 +284,7 @@ TEST(DisseminationSavingsTest, ACollectedQuorumArrivesAsOneFrameWithOneRecord) {
 }
 
 /// The client's Item has gone through r1, which now turns Byzantine.
-class ByzantineRelayTest : public testing::Test {
+class ByzantineRelayTest : public ::testing::Test {
  protected:
   void start(const std::string& stage) {
     network_.emplace(for_record("Item", "stages = [" + stage + ']'));

@@ -28,7 +28,7 @@ std::string failures(const Findings& findings) {
   return text;
 }
 
-class PluginConformanceTest : public testing::TestWithParam<PluginFile> {};
+class PluginConformanceTest : public ::testing::TestWithParam<PluginFile> {};
 
 TEST_P(PluginConformanceTest, KeepsTheRulesOfItsKind) {
   const PluginFile& file = GetParam();
@@ -40,11 +40,11 @@ TEST_P(PluginConformanceTest, KeepsTheRulesOfItsKind) {
   EXPECT_EQ(failures(findings), "");
 }
 
-std::string test_name(const testing::TestParamInfo<PluginFile>& info) {
+std::string test_name(const ::testing::TestParamInfo<PluginFile>& info) {
   return info.param.path.parent_path().filename().string() + "_" + info.param.path.stem().string();
 }
 
-INSTANTIATE_TEST_SUITE_P(Built, PluginConformanceTest, testing::ValuesIn(built_plugins()),
+INSTANTIATE_TEST_SUITE_P(Built, PluginConformanceTest, ::testing::ValuesIn(built_plugins()),
                          test_name);
 
 // The suites themselves must be able to fail.

@@ -11,8 +11,8 @@
 #include "apps/lang/mommie/compile.h"
 #include "apps/lang/mommie/interpreted_backend.h"
 #include "apps/lang/mommie/interpreted_program.h"
+#include "tests/fixtures/mommie_sources.h"
 #include "tests/support/directories.h"
-#include "tests/unit/lang/mommie/sources.h"
 
 namespace parley {
 namespace {

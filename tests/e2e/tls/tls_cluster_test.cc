@@ -12,7 +12,7 @@
 #include "tests/e2e/process_cluster.h"
 #include "tests/e2e/tls/recording_relay.h"
 
-namespace parley::e2e {
+namespace parley::e2e::tls_cluster_test {
 namespace {
 
 namespace fs = std::filesystem;
@@ -254,4 +254,4 @@ TEST_F(TlsClusterTest, InitNamesAWrongOptionAndWritesNothing) {
 }
 
 }  // namespace
-}  // namespace parley::e2e
+}  // namespace parley::e2e::tls_cluster_test

@@ -87,13 +87,13 @@ TEST(ExploreCommandTest, ADeploymentIsTakenAsItIs) {
 }
 
 TEST(ExploreCommandTest, ACounterexampleIsToldAndExitsWithOne) {
-  const MutatedDeployment mutated;
-  const Ran ran = explore(mutated.file() + " --trace " + mutated.trace());
+  const MutatedDeployment mutant;
+  const Ran ran = explore(mutant.file() + " --trace " + mutant.trace());
   EXPECT_EQ(ran.code, 1) << ran.out;
   EXPECT_TRUE(contains(ran.out, "violated: agreement")) << ran.out;
   EXPECT_TRUE(contains(ran.out, "shortest counterexample, 6 steps")) << ran.out;
   EXPECT_TRUE(contains(ran.out, "r2 its client calls push")) << ran.out;
-  std::ifstream story{mutated.trace()};
+  std::ifstream story{mutant.trace()};
   const std::string json{std::istreambuf_iterator<char>{story}, {}};
   EXPECT_TRUE(contains(json, "\"invariant\": \"agreement\"")) << json;
 }

@@ -17,7 +17,7 @@ constexpr HierarchyShape shape{.fanout = 2, .components = 3};
 /// As after an upgrade.
 constexpr HierarchyShape other_shape{.fanout = 2, .components = 3, .protocols = 1};
 
-class OracleExplorationTest : public testing::Test {
+class OracleExplorationTest : public ::testing::Test {
  protected:
   /// All that somebody could say now: also what is out of date.
   static std::vector<OracleCall> calls_in(const Oracle& oracle) {

@@ -5,8 +5,8 @@
 #include <ostream>
 
 #include "apps/lab/check/replay.h"
+#include "tests/fixtures/mommie_sources.h"
 #include "tests/unit/lab/check/checked_program.h"
-#include "tests/unit/lang/mommie/sources.h"
 
 namespace parley::mommie::check::byzantine_mistakes_test {
 namespace {

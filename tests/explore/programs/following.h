@@ -17,8 +17,8 @@
 #include <set>
 
 #include "core/loader/loader.h"
+#include "tests/fixtures/mommie_sources.h"
 #include "tests/unit/lang/mommie/ebnf.h"
-#include "tests/unit/lang/mommie/sources.h"
 
 namespace parley::testing {
 

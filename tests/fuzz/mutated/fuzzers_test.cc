@@ -15,14 +15,14 @@ void PrintTo(const Fuzzer& fuzzer, std::ostream* out) {
 
 namespace {
 
-constexpr std::uint64_t seed = 20'26;
+constexpr std::uint64_t mutation_seed = 20'26;
 
 class FuzzerTest : public testing::TestWithParam<Fuzzer> {};
 
 TEST_P(FuzzerTest, HoldsUnderMutation) {
   Fuzzer fuzzer = GetParam();
   fuzzer.mutants = repetitions(campaign_seeds(fuzzer.mutants));
-  const auto broken = run_mutated(fuzzer, seed);
+  const auto broken = run_mutated(fuzzer, mutation_seed);
   EXPECT_FALSE(broken) << "property " << broken->property << " at iteration " << broken->iteration
                        << ": " << to_hex(broken->input);
 }
@@ -43,7 +43,7 @@ INSTANTIATE_TEST_SUITE_P(All, FuzzerTest, testing::ValuesIn(fuzzers().begin(), f
 // Goal: a harness that finds nothing is itself found out.
 TEST(CanaryTest, ThePlantedBugIsFound) {
   for (const Bytes& bytes : canary().seeds()) ASSERT_EQ(canary().run(bytes), accepted);
-  const auto broken = run_mutated(canary(), seed);
+  const auto broken = run_mutated(canary(), mutation_seed);
   EXPECT_TRUE(broken);
 }
 
@@ -63,7 +63,7 @@ TEST(MutationTest, EqualSeedsGiveEqualMutants) {
 }
 
 TEST(MutationTest, AlmostEveryMutantIsNew) {
-  Prng prng(seed);
+  Prng prng(mutation_seed);
   std::set<Bytes> seen;
   for (int i = 0; i < 1000; ++i) {
     Bytes bytes = to_bytes("an example of some length");

@@ -16,7 +16,7 @@
 namespace parley::fuzz {
 namespace {
 
-constexpr int steps_count = 600;
+constexpr int agent_steps_count = 600;
 constexpr std::uint64_t seeds_count = 6;
 
 /// Writes down what it is called with, and answers by that alone.
@@ -314,7 +314,7 @@ TEST_P(ProtocolAgreementTest, InterpretedAndCompiledDoTheSame) {
     EXPECT_EQ(ours[i]->folds_repeatedly(), theirs[i]->folds_repeatedly());
     for (std::uint64_t seed = 0; seed < seeds_count; ++seed) {
       Hierarchy hierarchy{*ours[i], *theirs[i], seed};
-      for (int step = 0; step < steps_count; ++step) {
+      for (int step = 0; step < agent_steps_count; ++step) {
         hierarchy.step();
         ASSERT_FALSE(HasFailure())
             << ours[i]->name() << ", seed " << seed << ", step " << step << '\n'

@@ -9,8 +9,8 @@
 #include <sstream>
 
 #include "plugins/program/carrier/carrier.h"
+#include "tests/fixtures/simulated_deployment.h"
 #include "tests/sim/multicast/simulated_group.h"
-#include "tests/sim/smoke/simulated_deployment.h"
 #include "tests/support/repetitions.h"
 
 namespace parley::multicast_test {

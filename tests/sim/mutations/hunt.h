@@ -12,7 +12,7 @@
 
 #include "apps/lab/conformance/conformance.h"
 #include "core/loader/loader.h"
-#include "tests/sim/smoke/simulated_deployment.h"
+#include "tests/fixtures/simulated_deployment.h"
 #include "tests/support/directories.h"
 #include "tests/unit/plugins/backend/chain_cluster.h"
 #include "tests/unit/plugins/backend/multi_paxos_reads.h"

@@ -3,7 +3,7 @@
 
 #include "core/api/reconfigure.h"
 #include "plugins/kit/backend/partitions.h"
-#include "tests/sim/smoke/simulated_deployment.h"
+#include "tests/fixtures/simulated_deployment.h"
 
 namespace parley::testing {
 namespace {

@@ -5,7 +5,7 @@
 
 #include "apps/lab/world/world.h"
 #include "core/kernel/recovery/history_exchange.h"
-#include "tests/sim/smoke/simulated_deployment.h"
+#include "tests/fixtures/simulated_deployment.h"
 
 namespace parley::founding_test {
 namespace {

@@ -6,7 +6,7 @@
 #include <sstream>
 
 #include "apps/parley/campaign/plan_toml.h"
-#include "tests/sim/smoke/simulated_deployment.h"
+#include "tests/fixtures/simulated_deployment.h"
 #include "tests/support/repetitions.h"
 
 namespace parley::redis_workload_test {

@@ -8,7 +8,7 @@
 
 #include "apps/lab/apply/step_faults.h"
 #include "apps/parley/campaign/document_reader.h"
-#include "tests/sim/smoke/simulated_deployment.h"
+#include "tests/fixtures/simulated_deployment.h"
 
 namespace parley::apply_test {
 namespace {

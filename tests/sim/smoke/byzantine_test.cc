@@ -9,7 +9,7 @@
 
 #include "apps/parley/campaign/plan_toml.h"
 #include "apps/parley/campaign/trace_files.h"
-#include "tests/sim/smoke/simulated_deployment.h"
+#include "tests/fixtures/simulated_deployment.h"
 #include "tests/support/repetitions.h"
 
 namespace parley::byzantine_test {

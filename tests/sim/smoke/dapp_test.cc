@@ -11,7 +11,7 @@
 
 #include "apps/host/deployment/text_file.h"
 #include "apps/parley/campaign/plan_toml.h"
-#include "tests/sim/smoke/simulated_deployment.h"
+#include "tests/fixtures/simulated_deployment.h"
 #include "tests/support/repetitions.h"
 
 namespace parley::dapp_simulation_test {

@@ -5,7 +5,7 @@
 #include <gtest/gtest.h>
 
 #include "apps/parley/campaign/campaign.h"
-#include "tests/sim/smoke/simulated_deployment.h"
+#include "tests/fixtures/simulated_deployment.h"
 
 namespace parley {
 namespace {

@@ -11,7 +11,7 @@
 #include "apps/lab/world/world.h"
 #include "core/api/command.h"
 #include "core/objects/engine.h"
-#include "tests/sim/smoke/simulated_deployment.h"
+#include "tests/fixtures/simulated_deployment.h"
 #include "tests/support/repetitions.h"
 
 namespace parley::large_values_test {

@@ -8,8 +8,8 @@
 
 #include "apps/parley/campaign/campaign.h"
 #include "apps/parley/campaign/checks_report.h"
-#include "tests/sim/smoke/simulated_deployment.h"
-#include "tests/unit/lang/mommie/sources.h"
+#include "tests/fixtures/mommie_sources.h"
+#include "tests/fixtures/simulated_deployment.h"
 
 namespace parley::protocol_checks_test {
 namespace {

@@ -14,7 +14,7 @@
 #include "apps/parley/campaign/campaign.h"
 #include "apps/parley/campaign/plan_toml.h"
 #include "apps/parley/campaign/trace_files.h"
-#include "tests/sim/smoke/simulated_deployment.h"
+#include "tests/fixtures/simulated_deployment.h"
 #include "tests/support/directories.h"
 #include "tests/support/repetitions.h"
 

@@ -12,7 +12,7 @@
 #include "apps/lab/world/world.h"
 #include "core/api/call.h"
 #include "core/objects/session_object.h"
-#include "tests/sim/smoke/simulated_deployment.h"
+#include "tests/fixtures/simulated_deployment.h"
 
 namespace parley {
 namespace {

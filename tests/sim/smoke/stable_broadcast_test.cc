@@ -12,7 +12,7 @@
 #include "apps/lab/world/upcalls.h"
 #include "apps/lab/world/world.h"
 #include "core/pool/role_machine.h"
-#include "tests/sim/smoke/simulated_deployment.h"
+#include "tests/fixtures/simulated_deployment.h"
 
 namespace parley::stable_broadcast_test {
 namespace {

@@ -9,7 +9,7 @@
 #include "apps/lab/world/keys.h"
 #include "apps/lab/world/processes.h"
 #include "core/kernel/clock_drift.h"
-#include "tests/sim/smoke/simulated_deployment.h"
+#include "tests/fixtures/simulated_deployment.h"
 
 namespace parley::standby_test {
 namespace {

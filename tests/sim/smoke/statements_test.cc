@@ -6,7 +6,7 @@
 #include "apps/lab/world/keys.h"
 #include "core/kernel/evidence.h"
 #include "core/kernel/kernel_notes.h"
-#include "tests/sim/smoke/simulated_deployment.h"
+#include "tests/fixtures/simulated_deployment.h"
 
 namespace parley {
 namespace {

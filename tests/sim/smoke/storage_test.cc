@@ -8,7 +8,7 @@
 
 #include "apps/parley/campaign/campaign.h"
 #include "apps/parley/campaign/plan_toml.h"
-#include "tests/sim/smoke/simulated_deployment.h"
+#include "tests/fixtures/simulated_deployment.h"
 #include "tests/support/directories.h"
 
 namespace parley::storage_test {

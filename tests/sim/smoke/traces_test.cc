@@ -12,7 +12,7 @@
 #include "apps/lab/world/keys.h"
 #include "apps/parley/campaign/trace_files.h"
 #include "apps/parley/traces/trace_check.h"
-#include "tests/sim/smoke/simulated_deployment.h"
+#include "tests/fixtures/simulated_deployment.h"
 #include "tests/support/directories.h"
 
 namespace parley {

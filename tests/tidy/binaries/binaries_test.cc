@@ -52,16 +52,19 @@ TEST(BinariesTest, TheListHasEveryKind) {
   EXPECT_GE(plugins, 1u);
 }
 
+// Naming the format keeps nm from loading the compilers' plugins for each file.
+const std::string elf_nm = "nm --target=elf64-little";
+
 TEST(BinariesTest, PureCodeCallsNothingImpure) {
-  expect_kept(check_symbol_purity, "nm -C --undefined-only", false);
+  expect_kept(check_symbol_purity, elf_nm + " -C --undefined-only", false);
 }
 
 TEST(BinariesTest, PureCodeRunsNothingBeforeMain) {
-  expect_kept(check_static_initialisers, "nm", false);
+  expect_kept(check_static_initialisers, elf_nm, false);
 }
 
 TEST(BinariesTest, APluginExportsOneSymbol) {
-  expect_kept(check_exports, "nm -D --defined-only", true);
+  expect_kept(check_exports, elf_nm + " -D --defined-only", true);
 }
 
 TEST(SymbolPurityTest, CatchesEveryKindOfImpurity) {

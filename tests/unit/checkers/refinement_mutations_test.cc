@@ -21,7 +21,7 @@ namespace {
 
 constexpr std::uint32_t steps_max = 400;
 constexpr std::uint64_t seeds = 200;
-constexpr std::uint64_t clean_seeds = repetitions(1'000);
+const std::uint64_t clean_seeds = repetitions(1'000);
 
 std::unique_ptr<Toy> make(const std::string& backend, std::uint64_t seed, Mistake mistake) {
   if (backend == "chain") return std::make_unique<ToyChain>(seed, mistake);

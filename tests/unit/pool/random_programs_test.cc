@@ -19,7 +19,7 @@ using testing::RandomProgram;
 using testing::RandomRole;
 using testing::Told;
 
-constexpr std::uint64_t programs_count = repetitions(400);
+const std::uint64_t programs_count = repetitions(400);
 constexpr int inputs_count = 40;
 
 /// Random inputs for a program, and the machine that takes them.

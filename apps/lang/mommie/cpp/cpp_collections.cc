@@ -48,7 +48,7 @@ const char* function_of(Op op) {
   }
 }
 
-bool is_true(const Expr& condition) {
+bool always_holds(const Expr& condition) {
   return condition.op == Op::Literal && condition.value.truth();
 }
 
@@ -158,8 +158,8 @@ std::string CppExpressions::set_of(const Expr& expression) const {
     return "filtered(" + members_of(first.value.front()) + ", [&](" + declared(first.slot, holds) +
            ") { return " + holds + "; })";
   }
-  std::string text =
-      (is_true(condition) ? "" : "if (" + print(condition) + ") ") + "\1(" + print(member) + ");";
+  std::string text = (always_holds(condition) ? "" : "if (" + print(condition) + ") ") + "\1(" +
+                     print(member) + ");";
   for (auto binding = expression.binders.rbegin(); binding != expression.binders.rend();
        ++binding) {
     const std::string from = iterated(binding->value.front(), 0);

@@ -22,9 +22,9 @@ std::string outcome_of(const Report& report) {
   return report.complete() && report.cut_by_bound.empty() ? "holds" : "undecided";
 }
 
-class ModelCoverageTest : public ::testing::TestWithParam<CoverageCase> {};
+class CoverageCaseTest : public ::testing::TestWithParam<CoverageCase> {};
 
-TEST_P(ModelCoverageTest, GivesTheExpectedVerdictWithAndWithoutReductions) {
+TEST_P(CoverageCaseTest, GivesTheExpectedVerdictWithAndWithoutReductions) {
   const CheckedProgram program{GetParam().source};
   ASSERT_THAT(program.diagnostics(), ::testing::Not(HasSubstr("error[")));
   for (const Options& options : {Options{}, unreduced()}) {
@@ -36,7 +36,7 @@ TEST_P(ModelCoverageTest, GivesTheExpectedVerdictWithAndWithoutReductions) {
   }
 }
 
-INSTANTIATE_TEST_SUITE_P(, ModelCoverageTest, ::testing::ValuesIn(coverage_cases()),
+INSTANTIATE_TEST_SUITE_P(, CoverageCaseTest, ::testing::ValuesIn(coverage_cases()),
                          [](const auto& one) { return one.param.name; });
 
 std::vector<std::string> assumptions_in(const std::string& source) {

@@ -5,7 +5,7 @@
 
 #include "apps/lab/conformance/conformance.h"
 #include "apps/lang/ado/object.h"
-#include "tests/unit/lang/mommie/sources.h"
+#include "tests/fixtures/mommie_sources.h"
 
 namespace parley::ado_conformance_test {
 namespace {

@@ -9,6 +9,7 @@
 
 #include "apps/lab/conformance/conformance.h"
 #include "core/api/topology.h"
+#include "tests/support/repetitions.h"
 
 namespace parley::topology_teeth_test {
 namespace {
@@ -148,7 +149,8 @@ std::set<std::string> broken(Fault fault, std::uint64_t guarantees = PARLEY_GUAR
   descriptor.guarantees = guarantees;
   std::set<std::string> rules;
   for (const Finding& finding :
-       check_topology({&descriptor, std::make_shared<StarFactory>(fault)})) {
+       check_topology_seeds({&descriptor, std::make_shared<StarFactory>(fault)},
+                            repetitions(topology_seeds_count))) {
     if (!finding.passed) rules.insert(finding.rule);
   }
   return rules;

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "tests/support/repetitions.h"
 #include "tests/unit/lab/explorer/naive_explorer.h"
 #include "tests/unit/lab/explorer/toy_machine.h"
 
@@ -258,7 +259,7 @@ TEST(ExplorerTest, AViolationWhileStartingHasNoSteps) {
 TEST(ExplorerTest, CountsWhatANaiveExplorerCounts) {
   std::uint64_t largest = 0;
   std::uint64_t violations = 0;
-  for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+  for (std::uint64_t seed = 1; seed <= repetitions(60); ++seed) {
     const auto principals = static_cast<std::uint32_t>(2 + seed % 2);
     const System system = toy_system(principals, dice(seed, 5 - principals, principals));
     ExploreOptions options = toy_options();
@@ -279,6 +280,7 @@ TEST(ExplorerTest, CountsWhatANaiveExplorerCounts) {
     EXPECT_EQ(found.states_unreduced, found.states) << seed;
     largest = std::max(largest, found.states);
   }
+  if (repetitions(60) < 60) return;  // The bounds below hold for the whole sample.
   // Otherwise the dice are too tame to say anything.
   EXPECT_GT(largest, 5'000u);
   EXPECT_GT(violations, 5u);

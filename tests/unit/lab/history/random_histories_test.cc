@@ -60,7 +60,7 @@ class AgainstPermutations : public ::testing::TestWithParam<Model> {};
 
 TEST_P(AgainstPermutations, TheCheckerAgreesOnThousandsOfTinyHistories) {
   std::size_t violated = 0;
-  constexpr std::uint64_t cases = repetitions(6'000);
+  const std::uint64_t cases = repetitions(6'000);
   for (std::uint64_t seed = 0; seed < cases; ++seed) {
     Prng random{seed * 7 + 1};
     RandomShape shape{.model = GetParam(), .operations = 2 + random.below(5)};

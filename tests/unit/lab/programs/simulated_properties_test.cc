@@ -8,6 +8,7 @@
 
 #include "tests/fixtures/deployed_program.h"
 #include "tests/support/directories.h"
+#include "tests/support/repetitions.h"
 
 namespace parley::simulated_properties_test {
 namespace {
@@ -152,9 +153,9 @@ TEST(SimulatedPropertiesTest, StepsThatACrashUndidAreNotPartOfTheState) {
                                          R"(
     INVARIANT Told == FORALL n IN N, k IN 1..20 : OUTPUT counted(k) AT n => k <= Node[n].count;
     AUDIT Once == UNIQUE Signed BY (ISSUER, number);)"),
-                               plan, 30);
+                               plan, repetitions(30));
   EXPECT_EQ(first_violation(report), "");
-  EXPECT_GT(tally(report, "Once").evaluations, 300U);
+  EXPECT_GT(tally(report, "Once").evaluations, repetitions(300));
 }
 
 TEST(SimulatedPropertiesTest, ACrashResetsVolatileVariablesOnly) {

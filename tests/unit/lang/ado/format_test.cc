@@ -7,8 +7,8 @@
 
 #include "apps/lang/ado/compile.h"
 #include "core/base/prng.h"
+#include "tests/fixtures/mommie_sources.h"
 #include "tests/support/repetitions.h"
-#include "tests/unit/lang/mommie/sources.h"
 
 namespace parley::ado::format_test {
 namespace {

@@ -3,8 +3,8 @@
 // What correct .ado sources are lowered to, and what they mean.
 #include <algorithm>
 
+#include "tests/fixtures/mommie_sources.h"
 #include "tests/unit/lang/ado/lowered_source.h"
-#include "tests/unit/lang/mommie/sources.h"
 
 namespace parley::ado::front_test {
 namespace {

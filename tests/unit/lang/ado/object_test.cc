@@ -7,7 +7,7 @@
 
 #include "apps/lang/ado/compile.h"
 #include "apps/lang/language.h"
-#include "tests/unit/lang/mommie/sources.h"
+#include "tests/fixtures/mommie_sources.h"
 
 namespace parley::ado::object_test {
 namespace {

@@ -3,8 +3,8 @@
 // No program can forge a proof, and the analyzer tells later stages which records need evidence.
 #include <gtest/gtest.h>
 
+#include "tests/fixtures/mommie_sources.h"
 #include "tests/unit/lang/mommie/compiled.h"
-#include "tests/unit/lang/mommie/sources.h"
 
 namespace parley::mommie::analyze_proofs_test {
 namespace {

@@ -5,8 +5,8 @@
 #include <gtest/gtest.h>
 
 #include "apps/lang/mommie/format.h"
+#include "tests/fixtures/mommie_sources.h"
 #include "tests/unit/lang/mommie/ebnf.h"
-#include "tests/unit/lang/mommie/sources.h"
 
 namespace parley::mommie {
 namespace {

@@ -4,11 +4,11 @@
 #include <gtest/gtest.h>
 
 #include "core/base/prng.h"
+#include "tests/fixtures/mommie_sources.h"
 #include "tests/fuzz/programs/random_model.h"
 #include "tests/fuzz/programs/random_program.h"
 #include "tests/support/repetitions.h"
 #include "tests/unit/lang/mommie/ebnf.h"
-#include "tests/unit/lang/mommie/sources.h"
 
 namespace parley::mommie {
 namespace {

@@ -6,8 +6,8 @@
 
 #include <cstdlib>
 
+#include "tests/fixtures/mommie_sources.h"
 #include "tests/support/directories.h"
-#include "tests/unit/lang/mommie/sources.h"
 
 namespace parley::mommie {
 namespace {

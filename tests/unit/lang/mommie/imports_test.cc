@@ -5,7 +5,7 @@
 
 #include <map>
 
-#include "tests/unit/lang/mommie/sources.h"
+#include "tests/fixtures/mommie_sources.h"
 
 namespace parley::mommie::imports_test {
 namespace {

@@ -7,7 +7,7 @@
 #include <set>
 
 #include "apps/lang/mommie/format.h"
-#include "tests/unit/lang/mommie/sources.h"
+#include "tests/fixtures/mommie_sources.h"
 
 namespace parley::mommie::limits_test {
 namespace {

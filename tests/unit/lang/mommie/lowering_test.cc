@@ -8,8 +8,8 @@
 #include "apps/lang/mommie/format.h"
 #include "apps/lang/mommie/walk.h"
 #include "apps/lang/mommie/words.h"
+#include "tests/fixtures/mommie_sources.h"
 #include "tests/unit/lang/mommie/compiled.h"
-#include "tests/unit/lang/mommie/sources.h"
 
 namespace parley::mommie::lowering_test {
 namespace {

@@ -4,7 +4,7 @@
 // of the declarations that it leaves out.
 #include <gtest/gtest.h>
 
-#include "tests/unit/lang/mommie/sources.h"
+#include "tests/fixtures/mommie_sources.h"
 
 namespace parley::mommie {
 namespace {

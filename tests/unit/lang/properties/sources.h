@@ -11,9 +11,9 @@
 #include <vector>
 
 #include "apps/lang/properties/compile.h"
+#include "tests/fixtures/mommie_sources.h"
 #include "tests/fixtures/properties/source_files.h"
 #include "tests/support/directories.h"
-#include "tests/unit/lang/mommie/sources.h"
 
 namespace parley::properties {
 

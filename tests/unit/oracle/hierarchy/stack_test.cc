@@ -46,7 +46,7 @@ class StackTest : public ::testing::TestWithParam<Shape> {
     }
   }
 
-  Witness witness_{};
+  FoldCount witness_{};
   Protocols protocols_{};
   const checks::ProtocolChecks checks_{example_checks("coordinated_phases"),
                                        example_checks("cleanup")};

@@ -11,13 +11,13 @@
 namespace parley {
 
 /// A memory that outlives agents.
-struct Witness {
+struct FoldCount {
   std::uint64_t folds = 0;
 };
 
 class WitnessAgent final : public Agent {
  public:
-  WitnessAgent(EntityKind kind, Witness& witness) : inner_(kind), witness_(&witness) {}
+  WitnessAgent(EntityKind kind, FoldCount& witness) : inner_(kind), witness_(&witness) {}
   void configure(const Surroundings&, Application&) override {}
   void start(Application&) override {}
   bool input(std::uint16_t, ByteView, Application&) override { return false; }
@@ -50,13 +50,13 @@ class WitnessAgent final : public Agent {
 
  private:
   hand_written::CensusAgent inner_;
-  Witness* witness_;
+  FoldCount* witness_;
   Version last_{};
 };
 
 class WitnessedCensus final : public hand_written::HandWritten<hand_written::CensusAgent> {
  public:
-  explicit WitnessedCensus(Witness& witness) : witness_(&witness) {}
+  explicit WitnessedCensus(FoldCount& witness) : witness_(&witness) {}
   const char* name() const override { return "Census"; }
   bool folds_repeatedly() const override { return false; }
   std::unique_ptr<Agent> create(EntityKind kind) const override {
@@ -67,7 +67,7 @@ class WitnessedCensus final : public hand_written::HandWritten<hand_written::Cen
   }
 
  private:
-  Witness* witness_;
+  FoldCount* witness_;
 };
 
 }  // namespace parley

@@ -8,8 +8,8 @@
 
 #include "apps/lang/ado/compile.h"
 #include "apps/lang/properties/compile.h"
+#include "tests/fixtures/mommie_sources.h"
 #include "tests/support/directories.h"
-#include "tests/unit/lang/mommie/sources.h"
 
 namespace parley::language {
 namespace {

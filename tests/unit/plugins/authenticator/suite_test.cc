@@ -13,7 +13,7 @@
 #include "plugins/authenticator/plain/plain.h"
 #include "tests/fixtures/authenticator_interactive/interactive.h"
 
-namespace parley {
+namespace parley::authenticator_suite_test {
 namespace {
 
 constexpr std::uint64_t authenticates = PARLEY_GUARANTEE_AUTHENTICATES;
@@ -183,4 +183,4 @@ TEST(AuthenticatorSuiteTest, FindsKeysOfTheWrongSizeThatAreMadeToFit) {
 }
 
 }  // namespace
-}  // namespace parley
+}  // namespace parley::authenticator_suite_test

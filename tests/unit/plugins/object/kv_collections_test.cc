@@ -21,7 +21,7 @@
 namespace parley::kv::collection_test {
 namespace {
 
-using testing::StartsWith;
+using ::testing::StartsWith;
 
 std::string count_text(std::size_t count) {
   return ":" + std::to_string(count);

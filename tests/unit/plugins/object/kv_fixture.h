@@ -23,7 +23,7 @@ using support::snapshot_of;
 
 inline constexpr const char* tick = "(error) TICK ";
 
-class KvTest : public testing::Test {
+class KvTest : public ::testing::Test {
  protected:
   Bytes method(std::vector<std::string> words) const { return encode_command({now_ms, words}); }
 

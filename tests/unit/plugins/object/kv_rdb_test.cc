@@ -12,8 +12,8 @@
 namespace parley::kv::rdb_test {
 namespace {
 
-using testing::HasSubstr;
-using testing::StartsWith;
+using ::testing::HasSubstr;
+using ::testing::StartsWith;
 
 /// Keeps the zero bytes of a literal.
 template <std::size_t size>
@@ -65,7 +65,7 @@ class KvRdbTest : public KvTest {
     for (std::string line; std::getline(lines, line);) {
       if (line.starts_with("SELECT")) database = "parley.db 15 ";
       if (!line.starts_with("SELECT")) {
-        EXPECT_THAT(say(database + line), testing::Not(StartsWith("(error)"))) << line;
+        EXPECT_THAT(say(database + line), ::testing::Not(StartsWith("(error)"))) << line;
       }
     }
   }
@@ -92,7 +92,7 @@ TEST(RdbChecksumTest, HasTheCheckValueOfItsCatalogue) {
 TEST_F(KvRdbTest, ReadsTheFilesOfEveryRelease) {
   run_fixture_commands();
   const std::string expected = content();
-  ASSERT_THAT(expected, testing::Not(HasSubstr("(error)")));
+  ASSERT_THAT(expected, ::testing::Not(HasSubstr("(error)")));
   const std::string groups = say("xinfo groups stream");
   for (const std::string version :
        {"redis_6_2", "redis_7_0", "redis_7_2", "redis_7_4", "redis_8_8", "valkey_9_1"}) {

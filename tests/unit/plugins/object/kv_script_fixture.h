@@ -8,7 +8,7 @@
 
 namespace parley::kv {
 
-class KvScriptTest : public testing::Test {
+class KvScriptTest : public ::testing::Test {
  protected:
   using Line = std::vector<std::string>;
 

@@ -12,8 +12,8 @@
 namespace parley::kv::streams_test {
 namespace {
 
-using testing::HasSubstr;
-using testing::StartsWith;
+using ::testing::HasSubstr;
+using ::testing::StartsWith;
 
 /// Arrays and maps in brackets, on one line.
 std::string flat(const CommandReply& reply) {

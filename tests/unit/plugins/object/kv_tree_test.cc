@@ -72,7 +72,7 @@ struct Case {
   bool collides;
 };
 
-class KvTreeTest : public testing::TestWithParam<Case> {
+class KvTreeTest : public ::testing::TestWithParam<Case> {
  protected:
   std::string key(std::uint64_t number) const {
     return GetParam().collides ? colliding_key(number) : "key:" + std::to_string(number);
@@ -163,8 +163,8 @@ TEST_P(KvTreeTest, GrowsToThreeLevelsAndShrinksToNothing) {
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, KvTreeTest,
-                         testing::Values(Case{1, false}, Case{2, false}, Case{3, false},
-                                         Case{4, true}, Case{5, true}),
+                         ::testing::Values(Case{1, false}, Case{2, false}, Case{3, false},
+                                           Case{4, true}, Case{5, true}),
                          [](const auto& test) {
                            return (test.param.collides ? "Colliding" : "Spread") +
                                   std::to_string(test.param.seed);

@@ -171,7 +171,7 @@ class DamageTest : public DurableStoreTest<Factory> {
   std::size_t size_ = 0;
 };
 
-using DurableFactories = testing::Types<journal::Factory, rocksdb::Factory>;
+using DurableFactories = ::testing::Types<journal::Factory, rocksdb::Factory>;
 TYPED_TEST_SUITE(DamageTest, DurableFactories);
 
 TYPED_TEST(DamageTest, AnEmptyDirectoryIsIntactAndStaysEmpty) {

@@ -9,7 +9,7 @@
 #include "plugins/store/memory/memory.h"
 #include "plugins/store/rocksdb/rocksdb.h"
 
-namespace parley {
+namespace parley::store_suite_test {
 namespace {
 
 using Strings = std::vector<std::string>;
@@ -103,4 +103,4 @@ TEST(StoreSuiteTest, FindsFalseClaimsOfDurability) {
 }
 
 }  // namespace
-}  // namespace parley
+}  // namespace parley::store_suite_test

@@ -1,0 +1,150 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Prints the tests that `./dev check` runs for some changed files.
+
+A C++ file affects the tests whose targets are built from it. Most tests link most of the product,
+so the affected tests are ordered by their distance from the change, and the nearest ones that fit
+into a time budget are chosen. The others are named on standard error.
+"""
+import argparse
+import json
+import os
+import re
+import shlex
+import subprocess
+import sys
+import textwrap
+from collections.abc import Iterable
+from dataclasses import dataclass
+from enum import IntEnum
+from functools import cache
+from pathlib import Path
+
+ROOT = Path(__file__).resolve().parents[2]
+BUDGET_SECONDS = 150  # The sum of the tests' durations. They run on at least two cores.
+UNLISTED_SECONDS = 5  # For a test that is not in tests/durations.txt.
+CPP = (".cc", ".h")
+
+
+class Distance(IntEnum):
+    PART_OF_TEST = 0
+    FILE_NAMED = 1
+    FOLDER_NAMED = 2
+    FOLDER_INCLUDED = 3  # Through a header of the product.
+    INDIRECT = 4
+
+
+@cache
+def text_of(file: str) -> str:
+    path = ROOT / file
+    return path.read_text(errors="replace") if path.is_file() else ""
+
+
+@cache
+def includes_of(file: str) -> list[str]:
+    return re.findall(r'^#include "(.+)"', text_of(file), re.M) if file.endswith(CPP) else []
+
+
+def with_includes(files: Iterable[str]) -> set[str]:
+    found: set[str] = set()
+    new = set(files)
+    while new:
+        found |= new
+        new = {header for file in new for header in includes_of(file)} - found
+    return found
+
+
+@dataclass
+class Test:
+    name: str
+    seconds: float
+    reads_all_files: bool
+    own_files: set[str]  # Its sources, or the files on its command line.
+    included: set[str]  # Those, and their headers.
+    inputs: set[str]  # Everything that its target is built from.
+
+    def names(self, path: str) -> bool:
+        return any(path in text_of(file) for file in self.included if file.startswith("tests/"))
+
+    def distance(self, file: str) -> Distance | None:
+        """Returns None if the file cannot affect this test."""
+        if file in self.own_files:
+            return Distance.PART_OF_TEST
+        folder, name = os.path.split(file)
+        if file.endswith(CPP):
+            name = os.path.splitext(file)[0] + ".h"
+            is_unused = file not in self.inputs and (ROOT / file).exists()
+            if is_unused or file.endswith("_test.cc"):
+                return None
+        if self.names(name):
+            return Distance.FILE_NAMED
+        if folder and self.names(folder + "/"):
+            return Distance.FOLDER_NAMED
+        if folder and any(os.path.dirname(other) == folder for other in self.included):
+            return Distance.FOLDER_INCLUDED
+        # The build does not know which scripts and data files a test reads.
+        return Distance.INDIRECT
+
+
+def output_of(*command: str) -> str:
+    return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
+
+
+def read_tests(build: Path) -> list[Test]:
+    tests = []
+    listing = json.loads(output_of("ctest", "--test-dir", str(build), "--show-only=json-v1"))
+    for test in listing["tests"]:
+        properties = {entry["name"]: entry["value"] for entry in test["properties"]}
+        own: list[Path] = []
+        for word in test.get("command", []):
+            if word.startswith("--area="):
+                own += (ROOT / "tests" / word.removeprefix("--area=")).rglob("*_test.cc")
+            elif (ROOT / word).is_file():
+                own.append(ROOT / word)
+        own_files = {os.path.relpath(path, ROOT) for path in own}
+        # Ninja prints an absolute path for each source, in quotes if a shell would need them.
+        lines = output_of("ninja", "-C", str(build), "-t", "inputs", test["name"]).splitlines()
+        paths = (shlex.split(line)[0] if line.startswith("'") else line for line in lines)
+        inputs = with_includes(path.removeprefix(f"{ROOT}/") for path in paths)
+        tests.append(Test(test["name"], properties.get("COST", UNLISTED_SECONDS),
+                          "tidy" in properties["LABELS"], own_files, with_includes(own_files),
+                          inputs))
+    return tests
+
+
+def choose(tests: list[Test], files: list[str], budget: float) -> tuple[list[str], list[str]]:
+    """Returns the affected tests that run, and those that do not.
+
+    A test that has itself changed runs whatever the budget, and so does each file's nearest test.
+    """
+    seconds = {test.name: test.seconds for test in tests}
+    chosen = {test.name for test in tests if test.reads_all_files}
+    candidates = []
+    for file in files:
+        ranked = sorted((distance, test.seconds, test.name) for test in tests
+                        if not test.reads_all_files
+                        and (distance := test.distance(file)) is not None)
+        chosen.update(name for place, (distance, _, name) in enumerate(ranked)
+                      if place == 0 or distance == Distance.PART_OF_TEST)
+        candidates += ranked
+    for _, duration, name in sorted(candidates):
+        if sum(seconds[other] for other in chosen) + duration <= budget:
+            chosen.add(name)
+    return sorted(chosen), sorted({name for _, _, name in candidates} - chosen)
+
+
+def main() -> None:
+    parser = argparse.ArgumentParser(description=__doc__)
+    parser.add_argument("--all", action="store_true", help="ignore the time budget")
+    parser.add_argument("build", type=Path)
+    parser.add_argument("files", nargs="+", help="paths from the root of the repository")
+    options = parser.parse_args()
+    chosen, omitted = choose(read_tests(options.build), options.files,
+                             float("inf") if options.all else BUDGET_SECONDS)
+    print("\n".join(chosen))
+    if omitted:
+        print(textwrap.fill(f"The change may affect {len(omitted)} more tests, which only "
+                            f"`./dev check --all` runs: {' '.join(omitted)}", 100), file=sys.stderr)
+
+
+if __name__ == "__main__":
+    main()

@@ -1,0 +1,53 @@
+# shellcheck shell=bash
+# SPDX-License-Identifier: Apache-2.0
+#
+# `./dev check`: builds, lints and tests what a change affects. Sourced by `dev`.
+
+# changed_files COMMIT: includes new and deleted files.
+changed_files() {
+  git -c core.quotePath=false diff --name-only --no-renames "$1" --
+  git -c core.quotePath=false ls-files --others --exclude-standard
+}
+
+# Uses `options` and `files` of verb_check.
+build_and_test() {
+  local names
+  rm -f build/not_checked.txt
+  compile build || return
+  names=$(/usr/bin/python3 -B tests/scripts/affected_tests.py "${options[@]}" -- build \
+    "${files[@]}" 2>build/not_checked.txt) || return
+  run_tests build -R "^(${names//$'\n'/|})\$"
+}
+
+# check [--all] [COMMIT]
+verb_check() {
+  local options=() base files linted
+  if [[ ${1:-} == --all ]]; then
+    options=(--all)
+    shift
+  fi
+  [[ $# -le 1 && ${1:-} != -* ]] || fail "check takes --all and then one commit; found '$*'"
+  base=${1:-HEAD}
+  verb_setup
+  [[ -e .git ]] || fail "check needs a Git clone to find the changes; run ./dev test instead"
+  git rev-parse -q --verify "$base^{commit}" >/dev/null || fail "check: '$base' is not a commit"
+  mapfile -t files < <(changed_files "$base")
+  if ((${#files[@]} == 0)); then
+    say "nothing was checked, because no file differs from $base; try ./dev check $base~"
+    return
+  fi
+  say "files that differ from $base: ${#files[@]}"
+  ensure_test_tools
+  configure_gcc
+  mapfile -t linted < <(linted_files | grep -x -F -f <(printf '%s\n' "${files[@]}"))
+  ((${#linted[@]} == 0)) || begin_background_stage ./dev lint "${linted[@]}"
+  stage build_and_test
+  if ((${#linted[@]} > 0)); then
+    end_background_stage
+  else
+    say "no changed file is subject to the linters"
+    stage check_exempt_list
+  fi
+  if [[ -s build/not_checked.txt ]]; then say "$(<build/not_checked.txt)"; fi
+  report_stages
+}
