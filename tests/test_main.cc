@@ -5,12 +5,14 @@
 #include <gtest/gtest.h>
 
 #include <iostream>
+#include <set>
 #include <string>
 #include <string_view>
 
 namespace {
 
-/// Excludes the tests of all other areas. Returns false if this one has no test.
+/// Excludes the tests of all other areas. Returns false if this one has no test, or if two tests
+/// have one name, because the filter could not tell them apart.
 bool select_area(std::string_view area) {
   const std::string folder = "tests/" + std::string{area} + '/';
   std::string filter = GTEST_FLAG_GET(filter);
@@ -19,8 +21,13 @@ bool select_area(std::string_view area) {
   const testing::UnitTest& program = *testing::UnitTest::GetInstance();
   for (int i = 0; i < program.total_test_suite_count(); ++i) {
     const testing::TestSuite& suite = *program.GetTestSuite(i);
+    std::set<std::string_view> names;
     for (int k = 0; k < suite.total_test_count(); ++k) {
       const testing::TestInfo& test = *suite.GetTestInfo(k);
+      if (!names.insert(test.name()).second) {
+        std::cerr << "two tests are named " << suite.name() << '.' << test.name() << '\n';
+        return false;
+      }
       if (std::string_view{test.file()}.find(folder) != std::string_view::npos) {
         found = true;
       } else {

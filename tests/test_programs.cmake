@@ -99,7 +99,7 @@ parley_add_test(explore/backends parley_simulation
 parley_add_test(explore/command NEEDS parley ${plugins} backend_single_paxos_SmallerQuorum)
 
 # CI has time for a few seeds of each simulated cluster under ASan.
-if(PARLEY_SANITIZE MATCHES address)
+if(PARLEY_SANITIZE MATCHES address AND TARGET simulation_tests)
   foreach(cases FoundingTest OperatorTest.NoWriteIsLost RedisWorkloadTest.ASeedGivesTheSameRun
           ApplySimulationTest.NodesLeaveAndReturn)
     parley_add_command_test(sim_sample_${cases} sim 1800

@@ -12,6 +12,7 @@ import re
 import shlex
 import subprocess
 import sys
+import tempfile
 import textwrap
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -27,10 +28,11 @@ CPP = (".cc", ".h")
 
 class Distance(IntEnum):
     PART_OF_TEST = 0
-    FILE_NAMED = 1
-    FOLDER_NAMED = 2
-    FOLDER_INCLUDED = 3  # Through a header of the product.
-    INDIRECT = 4
+    NAMED_AFTER_FILE = 1  # As engine_test.cc is after engine.cc.
+    FILE_NAMED = 2
+    FOLDER_NAMED = 3
+    FOLDER_INCLUDED = 4  # Through a header of the product.
+    INDIRECT = 5
 
 
 @cache
@@ -41,7 +43,13 @@ def text_of(file: str) -> str:
 
 @cache
 def includes_of(file: str) -> list[str]:
-    return re.findall(r'^#include "(.+)"', text_of(file), re.M) if file.endswith(CPP) else []
+    """The installed headers are included as <parley/NAME>, and include each other by name."""
+    if not file.endswith(CPP):
+        return []
+    names = re.findall(r'^#include ["<](.+\.\w+)[">]', text_of(file), re.M)
+    paths = (os.path.join(folder, name) for name in names
+             for folder in ("", "apps/libraries", os.path.dirname(file)))
+    return [path for path in paths if text_of(path)]
 
 
 def with_includes(files: Iterable[str]) -> set[str]:
@@ -76,7 +84,8 @@ class Test:
             if is_unused or file.endswith("_test.cc"):
                 return None
         if self.names(name):
-            return Distance.FILE_NAMED
+            is_namesake = any(own.endswith(f"/{Path(file).stem}_test.cc") for own in self.own_files)
+            return Distance.NAMED_AFTER_FILE if is_namesake else Distance.FILE_NAMED
         if folder and self.names(folder + "/"):
             return Distance.FOLDER_NAMED
         if folder and any(os.path.dirname(other) == folder for other in self.included):
@@ -91,7 +100,10 @@ def output_of(*command: str) -> str:
 
 def read_tests(build: Path) -> list[Test]:
     tests = []
-    listing = json.loads(output_of("ctest", "--test-dir", str(build), "--show-only=json-v1"))
+    # Even a listing replaces the log in CTest's folder, so it runs in another one.
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "CTestTestfile.cmake").write_text(f"subdirs([==[{build.resolve()}]==])\n")
+        listing = json.loads(output_of("ctest", "--test-dir", folder, "--show-only=json-v1"))
     for test in listing["tests"]:
         properties = {entry["name"]: entry["value"] for entry in test["properties"]}
         own: list[Path] = []
@@ -138,8 +150,11 @@ def main() -> None:
     parser.add_argument("build", type=Path)
     parser.add_argument("files", nargs="+", help="paths from the root of the repository")
     options = parser.parse_args()
-    chosen, omitted = choose(read_tests(options.build), options.files,
-                             float("inf") if options.all else BUDGET_SECONDS)
+    tests = read_tests(options.build)
+    for file in options.files:
+        if all(test.reads_all_files or test.distance(file) is None for test in tests):
+            print(f"No test of `./dev test` is built from {file}.", file=sys.stderr)
+    chosen, omitted = choose(tests, options.files, float("inf") if options.all else BUDGET_SECONDS)
     print("\n".join(chosen))
     if omitted:
         print(textwrap.fill(f"The change may affect {len(omitted)} more tests, which only "

@@ -11,13 +11,15 @@ CASES = [
     ("core/objects/engine.cc", "unit_objects_test", "e2e_kv_test", "unit_scripts"),
     ("plugins/object/lock/lock.cc", "unit_plugins_object_test", "sim_smoke_test", "unit_lab_test"),
     ("plugins/object/lock/lock.h", "unit_plugins_object_test", "e2e_demo", "unit_lab_test"),
+    ("apps/libraries/parley/client_asio.h", "unit_libraries_test", None, "unit_lab_test"),
     ("tests/scripts/stages.sh", "unit_scripts", None, None),
     ("docs/tutorials/operator.md", "e2e_documents", None, None),
     ("core/cmake/parley_flags.cmake", None, "sim_smoke_test", None),
     ("core/kernel/deleted.cc", None, "sim_smoke_test", None),
 ]
 
-tests = read_tests(Path(sys.argv[1]))
+# This test names every file above, so it would be the nearest one itself.
+tests = [test for test in read_tests(Path(sys.argv[1])) if test.name != "unit_affected_tests"]
 for file, nearest, affected, unaffected in CASES:
     chosen, omitted = choose(tests, [file], budget=0)
     print(file, chosen)

@@ -49,5 +49,6 @@ verb_check() {
     stage check_exempt_list
   fi
   if [[ -s build/not_checked.txt ]]; then say "$(<build/not_checked.txt)"; fi
+  say "the proofs, the sanitizers and the linting of unchanged files run only in .ci/run"
   report_stages
 }
