@@ -15,7 +15,6 @@ namespace {
 
 constexpr Duration store_watch_interval = 1s;
 constexpr Duration repair_poll_interval = 50ms;
-constexpr Duration pause_between_scrubs = 2s;
 constexpr std::uint64_t scrub_pauses_per_second = 4;
 /// Each repair leaves a copy of the store behind, so a failing disk must not be repaired at once.
 constexpr Duration repair_backoff_max = 600s;
@@ -75,9 +74,13 @@ void StoreScrubber::request_checkpoint(InstanceId instance) {
 }
 
 void StoreScrubber::run() {
-  while (pause(pause_between_scrubs)) {
+  for (std::uint64_t scheduled_rate = rate_; pause(ScrubSchedule::rest_min);) {
+    const std::uint64_t rate = rate_;
+    const bool has_new_rate = std::exchange(scheduled_rate, rate) != rate;
     for (Watched& watched : stores_) {
-      if (rate_ > 0 && !watched.damaged) scrub(watched);
+      if (has_new_rate) watched.schedule = {};
+      const bool is_due = watched.schedule.is_due(SteadyClock::now().time_since_epoch());
+      if (rate > 0 && !watched.damaged && is_due) scrub(watched);
     }
   }
 }
@@ -129,6 +132,7 @@ void StoreScrubber::scrub(Watched& watched) {
   const auto goes_on = [&] {
     return !has_ended_ && !watched.damaged && watched.repairs == repairs;
   };
+  const Duration began = SteadyClock::now().time_since_epoch();
   std::uint64_t unpaid = 0;
   bool interrupted = false;
   const std::string damage = job([&](std::uint64_t size) {
@@ -143,7 +147,10 @@ void StoreScrubber::scrub(Watched& watched) {
     return !interrupted;
   });
   if (interrupted) return;
-  if (damage.empty()) ++watched.passes;
+  if (damage.empty()) {
+    ++watched.passes;
+    watched.schedule.on_clean_pass(began, SteadyClock::now().time_since_epoch());
+  }
   on_damage(watched, damage);
   watch_at_ = {};
 }
@@ -151,6 +158,7 @@ void StoreScrubber::scrub(Watched& watched) {
 void StoreScrubber::on_damage(Watched& watched, const std::string& damage) const {
   if (damage.empty()) return;
   watched.damaged = true;
+  watched.schedule = {};
   log_error(node_, damage + "; the node rewrites the store from its memory");
 }
 

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Checks a running node's stores on a thread of its own. Every second it looks for missing files,
-// and in between it reads all files at `[check] scrub_rate`. A damaged store is rewritten from the
-// node's memory (apps/host/storage/repairable_store.h), for which the objects write checkpoints.
+// and when a pass is due it reads all files at `[check] scrub_rate`. A damaged store is rewritten
+// from memory (apps/host/storage/repairable_store.h), for which the objects write checkpoints.
 #pragma once
 
 #include <atomic>
@@ -12,6 +12,7 @@
 #include <mutex>
 #include <thread>
 
+#include "apps/control/repair/scrub_schedule.h"
 #include "apps/host/node/driver.h"
 #include "apps/host/os/metrics.h"
 #include "apps/host/storage/record_keeper.h"
@@ -38,6 +39,7 @@ class StoreScrubber {
     bool repairing = false;
     SteadyClock::time_point repair_at{};
     Duration backoff = 1s;
+    ScrubSchedule schedule{};
     // The node's thread reads these.
     std::atomic<bool> damaged = false;
     std::atomic<std::uint64_t> bytes = 0;
