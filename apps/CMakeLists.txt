@@ -29,8 +29,9 @@ parley_add_library(parley_assembly assembly PURE
 target_link_libraries(parley_assembly PRIVATE PkgConfig::libzstd)
 # Unlike the runners, the tables are built once.
 parley_optimize_folders("${PARLEY_LESS_OPTIMIZED}" assembly)
-parley_add_library(parley_revision control/revision PURE LIBRARIES parley_service)
-parley_set_optimization(parley_revision ${PARLEY_LESS_OPTIMIZED})
+parley_add_library(parley_control control PURE LIBRARIES parley_service parley_hierarchy)
+target_link_libraries(parley_control PRIVATE fmt::fmt)
+parley_set_optimization(parley_control ${PARLEY_LESS_OPTIMIZED})
 
 # The Redis port: the sockets, and the protocol without them.
 parley_add_library(parley_resp_port host/redis LIBRARIES parley_resp parley_driver)
@@ -46,7 +47,7 @@ parley_add_library(parley_management host/admin host/dashboard host/deployment h
   LIBRARIES parley_driver)
 parley_set_optimization(parley_management ${PARLEY_LESS_OPTIMIZED})
 parley_add_library(parley_driver host
-  LIBRARIES parley_assembly parley_checkers parley_loader parley_management parley_revision
+  LIBRARIES parley_assembly parley_checkers parley_loader parley_management parley_control
             parley_text)
 foreach(target parley_driver parley_management)
   target_link_libraries(${target}
@@ -69,7 +70,7 @@ parley_add_library(parley_store_suite lab/conformance/disk LIBRARIES parley_kern
 parley_add_library(parley_replay lab/replay PURE LIBRARIES parley_trace parley_hierarchy)
 parley_add_library(parley_lab lab PURE
   LIBRARIES parley_assembly parley_checkers parley_program_checkers parley_dapp parley_emitters
-            parley_replay parley_resp parley_revision parley_store_suite)
+            parley_replay parley_resp parley_control parley_store_suite)
 # These suites have their own numbers of members, seeds and steps, so each is compiled alone.
 foreach(suite authenticator backend branches component contention disseminator object program
               rehearsal topology)
@@ -118,9 +119,12 @@ parley_add_library(parley_traces parley/traces LIBRARIES parley_host parley_lab)
 parley_add_library(parley_language parley/language
   LIBRARIES parley_host nlohmann_json::nlohmann_json)
 
-parley_sanitize_unoptimized(parley_driver parley_management parley_host parley_lang parley_emitters
-  parley_lab parley_replay parley_store_suite parley_language parley_traces parley_simulation
-  parley_resp_port parley_opening parley_revision)
+parley_sanitize_unoptimized(parley_driver parley_management parley_host parley_emitters
+  parley_replay parley_store_suite parley_language parley_traces parley_simulation parley_resp_port
+  parley_opening parley_control)
+if(NOT PARLEY_SANITIZE_FULL)  # Its simulations would take hours.
+  parley_sanitize_unoptimized(parley_lang parley_lab)
+endif()
 
 # The command is two programs: `parley` has every verb, and `parley_node` those that a server needs.
 parley_take_sources(command_sources parley/server)

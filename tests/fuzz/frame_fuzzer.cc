@@ -2,9 +2,9 @@
 #include "core/kernel/frame.h"
 
 #include "apps/assembly/compression.h"
+#include "apps/control/health/heartbeat.h"
 #include "apps/host/dashboard/report_message.h"
 #include "apps/host/dashboard/status_json.h"
-#include "apps/host/health/heartbeat.h"
 #include "core/kernel/bundle.h"
 #include "tests/fuzz/fuzzer.h"
 

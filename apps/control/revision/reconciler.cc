@@ -424,4 +424,11 @@ ChangeProgress Reconciler::progress() const {
   return result;
 }
 
+bool Reconciler::is_starting(InstanceId instance) const {
+  if (stored_ == nullptr || stored_->step() == nullptr || stored_->steps_done > 0) return false;
+  return std::ranges::any_of(stored_->steps, [&](const PlanStep& step) {
+    return step.kind == StepKind::Adopt && step.instance == instance;
+  });
+}
+
 }  // namespace parley::revision

@@ -64,6 +64,8 @@ class Reconciler {
   ChangeProgress progress() const;
   /// Null before the first apply.
   const SharedRevision& revision() const { return stored_; }
+  /// Whether the change in progress has added the instance, and still waits for nodes to start it.
+  bool is_starting(InstanceId instance) const;
 
  private:
   struct Submission {

@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
+#include "apps/control/health/node_health.h"
 #include "apps/host/backup/object_backup.h"
 #include "apps/host/dashboard/status.h"
-#include "apps/host/node/node_health.h"
 
 namespace parley {
 namespace {
@@ -42,22 +42,20 @@ void BackupMonitor::poll() {
   if (writer_ == nullptr) writer_ = std::make_unique<BackupWriter>();
   const std::map<std::string, BackupSource> sources = backup_sources(objects_, settings_);
   std::erase_if(backups_, [&](const auto& each) { return !sources.contains(each.first); });
-  const SteadyClock::time_point began = SteadyClock::now();
+  const Duration began = objects_.driver().now();
   BaseUrgency urgency = BaseUrgency::None;
   for (const auto& [name, source] : sources) {
     std::unique_ptr<ObjectBackup>& backup = backups_[name];
     if (backup == nullptr) backup = std::make_unique<ObjectBackup>(objects_, *writer_, name);
     const InstanceHealth* const health = health_.find(source.instance);
-    std::optional<Duration> complete_at;
-    if (const auto time = health == nullptr ? std::nullopt : health->complete_at(began))
-      complete_at = time->time_since_epoch();
+    const auto complete_at = health == nullptr ? std::nullopt : health->complete_at(began);
     urgency = std::max(urgency, backup->poll(source, complete_at, settings_));
   }
   if (urgency == BaseUrgency::None) return;
   const int factor =
       urgency == BaseUrgency::High ? urgent_backup_pause_factor : backup_pause_factor;
   timer_->start_after(
-      std::min<Duration>(factor * (SteadyClock::now() - began), backup_poll_interval));
+      std::min<Duration>(factor * (objects_.driver().now() - began), backup_poll_interval));
 }
 
 void BackupMonitor::add_to(dashboard::NodeReport& report) const {

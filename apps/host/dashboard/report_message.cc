@@ -3,7 +3,7 @@
 
 #include <limits>
 
-#include "apps/host/health/heartbeat.h"
+#include "apps/control/health/heartbeat.h"
 #include "core/base/codec.h"
 
 namespace parley::dashboard {

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The messages with which a node asks a peer for its report. They travel over the links like
-// heartbeats (apps/host/health/heartbeat.h), and decide nothing. They begin like a heartbeat
+// heartbeats (apps/control/health/heartbeat.h), and decide nothing. They begin like a heartbeat
 // with an invalid `is_reply`, so a node that does not know them ignores them.
 //
 //   message = 0xFF to:varint stamp:u64 kind:u8 report:bytes     kind: 2 request, 3 reply

@@ -49,11 +49,21 @@ export interface InstanceStatus extends InstanceFigures {
   faulty_max: number;
 }
 
+export interface Condition {
+  name: string;
+  effect: 'warning' | 'degraded' | 'unready' | 'unavailable';
+  node: string;
+  instance: string;
+  detail: string;
+  remedy: string;
+}
+
 export interface NodeReport {
   version: string;
   config_hash: string;
   uptime_seconds: number;
   unready_because: string;
+  conditions: Condition[];
   serves_clients: boolean;
   clients: number;
   memory_resident_bytes: number;
@@ -104,6 +114,7 @@ export interface ClusterStatus {
   health: 'unavailable' | 'degraded' | 'partial' | 'healthy' | 'stale';
   summary: string;
   warnings: string[];
+  conditions: Condition[];
   nodes_total: number;
   nodes: NodeStatus[];
   instances: InstanceStatus[];

@@ -83,6 +83,16 @@ struct BackupAge {
   std::uint64_t age_seconds = 0;
 };
 
+/// See apps/control/health/condition.h.
+struct ConditionView {
+  std::string name{};
+  std::string effect{};
+  std::string node{};      ///< Set if that node has reported the condition about itself.
+  std::string instance{};  ///< May be empty.
+  std::string detail{};
+  std::string remedy{};
+};
+
 struct Addresses {
   std::string link{};
   std::string redis{};
@@ -140,6 +150,8 @@ struct NodeReport {
   std::map<std::string, std::uint64_t> commands{};  ///< By name, since the node started.
   std::map<std::string, std::uint64_t> errors{};    ///< By the code of the reply.
   bool refused_for_memory = false;  ///< A client's write got -OOM within the last minute.
+  /// Why the node is not ready. Releases up to 0.3.0 report only `unready_because`.
+  std::vector<ConditionView> conditions{};
 };
 
 /// From the least to the most that is known about a node.
@@ -182,6 +194,9 @@ struct InstanceStatus {
   Tolerance tolerance{};
   std::uint64_t vacancies = 0;
   std::int64_t keys = -1;
+
+  /// NAME#NUMBER is the other instance of a handover, which clients do not depend on.
+  bool is_spare() const { return name.find('#') != std::string::npos; }
 };
 
 struct RouteStage {
@@ -219,6 +234,8 @@ struct ClusterStatus {
   std::vector<Route> routes{};  ///< Between the shown nodes, in the observer's configuration.
   /// Nodes that the operator has removed from all objects. They are in `nodes` only if they answer.
   std::vector<std::string> removed{};
+  /// `health`, `summary` and `warnings` follow from these.
+  std::vector<ConditionView> conditions{};
 };
 
 }  // namespace parley::dashboard

@@ -67,6 +67,8 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Comparison, outcome, summary, po
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Tolerance, failures, assumes_majorities, limited_by)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(PeerLink, peer, answers, round_trip_us)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(BackupAge, object, exists, is_late, age_seconds)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ConditionView, name, effect, node, instance, detail,
+                                                remedy)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Addresses, link, redis, http)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(InstanceView, name, role, available, leads, term,
                                                 follower_lag, quota_used_bytes, quota_bytes,
@@ -77,7 +79,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(
     memory_resident_bytes, memory_limit_bytes, data_bytes, disk_free_bytes, disk_total_bytes,
     instances, plugins, load, events, store_damaged, writes_refused_because, revision, change,
     revision_refused, links, backups, certificate_seconds_left, commands, errors,
-    refused_for_memory)
+    refused_for_memory, conditions)
 
 void to_json(nlohmann::json& out, const NodeStatus& node) {
   out["name"] = node.name;
@@ -107,7 +109,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Route, instance, from, to, link,
                                                 non_repudiation, dissemination)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ClusterStatus, deployment, observer, health,
                                                 summary, warnings, nodes_total, removed, nodes,
-                                                instances, routes)
+                                                instances, routes, conditions)
 
 std::string encode_report(const NodeReport& report) {
   return one_line(report);

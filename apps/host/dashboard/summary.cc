@@ -1,32 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/dashboard/summary.h"
 
-#include <fmt/core.h>
-
 #include <algorithm>
 #include <array>
-#include <set>
 #include <utility>
 
+#include "apps/host/dashboard/cluster_conditions.h"
 #include "apps/text/quantity.h"
 
 namespace parley::dashboard {
 namespace {
-
-constexpr std::size_t listed_names_max = 4;
-/// As in the alert ParleyCertificateExpiring.
-constexpr std::int64_t certificate_warning_days = 21;
-/// By then, the peers of a restarted node have reconnected and pinged it.
-constexpr std::uint64_t links_settle_seconds = 5;
-
-std::string listed(const std::vector<std::string>& names) {
-  std::string text;
-  for (std::size_t i = 0; i < std::min(names.size(), listed_names_max); ++i) {
-    text += (i == 0 ? "" : ", ") + names[i];
-  }
-  if (names.size() <= listed_names_max) return text;
-  return text + " and " + std::to_string(names.size() - listed_names_max) + " more";
-}
 
 void add_firings(std::vector<Firings>& sums, const std::vector<Firings>& more) {
   for (const Firings& firings : more) {
@@ -178,121 +161,6 @@ void summarize_instance(InstanceStatus& instance, const std::vector<NodeStatus>&
   });
 }
 
-bool is_near_quota(const InstanceStatus& instance) {
-  return instance.quota_bytes > 0 && instance.quota_used_bytes > instance.quota_bytes / 10 * 9;
-}
-
-void warn_of_node(const std::string& node, const NodeReport& report,
-                  std::vector<std::string>& warnings) {
-  for (const auto& [use, seconds] : report.certificate_seconds_left) {
-    const std::int64_t days = seconds / 86'400;
-    if (days >= certificate_warning_days) continue;
-    warnings.push_back(fmt::format(
-        "The {} certificate of {} {}.", use, node,
-        seconds <= 0 ? "has expired"
-                     : "expires within " + quantity(static_cast<std::size_t>(days) + 1, "day")));
-  }
-  for (const BackupAge& backup : report.backups) {
-    if (backup.is_late)
-      warnings.push_back(fmt::format("The backup of {} on {} is overdue.", backup.object, node));
-  }
-}
-
-std::vector<std::string> warnings_of(const ClusterStatus& status) {
-  std::set<std::string> hashes;
-  std::set<std::string> versions;
-  const NodeReport* latest = nullptr;
-  for (const NodeStatus& node : status.nodes) {
-    if (!node.answers()) continue;
-    hashes.insert(node.report->config_hash);
-    versions.insert(node.report->version);
-    if (latest == nullptr || node.report->revision > latest->revision) latest = &*node.report;
-  }
-  std::vector<std::string> warnings;
-  if (latest != nullptr && !latest->change.empty()) {
-    warnings.push_back("Revision " + std::to_string(latest->revision) + ' ' + latest->change + '.');
-  }
-  if (hashes.size() > 1) warnings.emplace_back("The nodes run different deployment files.");
-  if (versions.size() > 1) {
-    warnings.push_back("The nodes run different versions of Parley: " +
-                       listed({versions.begin(), versions.end()}) + ".");
-  }
-  for (const InstanceStatus& instance : status.instances) {
-    if (is_near_quota(instance)) {
-      warnings.push_back("Object " + instance.name + " uses over 90 percent of its memory quota.");
-    }
-    if (instance.comparison.outcome == "different" || instance.comparison.outcome == "suspect") {
-      warnings.push_back("Object " + instance.name + ": " + instance.comparison.summary + ".");
-    }
-  }
-  for (const NodeStatus& node : status.nodes) {
-    if (node.answers() && node.report) warn_of_node(node.name, *node.report, warnings);
-  }
-  return warnings;
-}
-
-std::vector<std::string> frozen_objects(const ClusterStatus& status) {
-  std::set<std::string> names;
-  for (const NodeStatus& node : status.nodes) {
-    if (!node.answers()) continue;
-    for (const InstanceView& view : node.report->instances) {
-      if (!view.upgrade.empty()) names.insert(view.name);
-    }
-  }
-  return {names.begin(), names.end()};
-}
-
-/// NAME#NUMBER is the other instance of a handover, which clients do not depend on.
-bool is_spare_instance(const InstanceStatus& instance) {
-  return instance.name.find('#') != std::string::npos;
-}
-
-/// Sentences on the faults that can leave every node ready.
-std::string redundancy_faults(const ClusterStatus& status) {
-  std::map<std::string, const NodeReport*> running;
-  for (const NodeStatus& node : status.nodes) {
-    if (node.answers() && node.report && node.report->uptime_seconds >= links_settle_seconds)
-      running[node.name] = &*node.report;
-  }
-  std::set<std::string> cut;
-  for (const auto& [name, report] : running) {
-    for (const PeerLink& link : report->links) {
-      if (link.answers || !running.contains(link.peer)) continue;
-      cut.insert(std::min(name, link.peer) + " and " + std::max(name, link.peer));
-    }
-  }
-  std::string text;
-  if (!cut.empty()) text += " No working link between " + listed({cut.begin(), cut.end()}) + ".";
-  for (const InstanceStatus& instance : status.instances) {
-    if (instance.vacancies == 0 || is_spare_instance(instance)) continue;
-    text += " Object " + instance.name + " lacks " + quantity(instance.vacancies, "member") + ".";
-  }
-  return text;
-}
-
-/// Sentences on the faults for which ready nodes turn clients or peers away.
-std::string service_faults(const ClusterStatus& status) {
-  std::vector<std::string> expired;
-  bool has_refused = false;
-  for (const NodeStatus& node : status.nodes) {
-    if (!node.answers() || !node.report) continue;
-    has_refused = has_refused || node.report->refused_for_memory;
-    const auto has_expired = [](const auto& certificate) { return certificate.second <= 0; };
-    if (std::ranges::any_of(node.report->certificate_seconds_left, has_expired))
-      expired.push_back(node.name);
-  }
-  std::string text;
-  if (!expired.empty()) text += " A certificate has expired on " + listed(expired) + ".";
-  for (const InstanceStatus& instance : status.instances) {
-    // A store stops growing just below its quota, so its size alone does not show that it is full.
-    // Nor does -OOM alone, which is also the reply to an oversized command.
-    if (!is_near_quota(instance) || is_spare_instance(instance)) continue;
-    if (has_refused || instance.quota_used_bytes >= instance.quota_bytes)
-      text += " Object " + instance.name + " refuses writes at its memory quota.";
-  }
-  return text;
-}
-
 /// The sentence on the object that tolerates the fewest failures. Empty if some figure is unknown.
 std::string tolerance_sentence(const ClusterStatus& status) {
   const auto rank = [](const InstanceStatus& each) {
@@ -300,68 +168,62 @@ std::string tolerance_sentence(const ClusterStatus& status) {
   };
   const InstanceStatus* weakest = nullptr;
   for (const InstanceStatus& instance : status.instances) {
-    if (instance.kind != "object" || is_spare_instance(instance)) continue;
+    if (instance.kind != "object" || instance.is_spare()) continue;
     if (weakest == nullptr || rank(instance) < rank(*weakest)) weakest = &instance;
   }
   if (weakest == nullptr || weakest->tolerance.failures < 0) return {};
   return " Object " + weakest->name + " tolerates " + tolerance_in_words(weakest->tolerance) + ".";
 }
 
-void assess_health(ClusterStatus& status) {
-  std::vector<std::string> silent;
-  std::vector<std::string> unready;
-  std::vector<std::string> damaged;
-  std::vector<std::string> outdated;
-  std::string refusal;  // The longest one names the most nodes.
+/// The observer takes the effect and the remedy from its own rules, because a peer may be faulty.
+void add_reported_conditions(ClusterStatus& status) {
   for (const NodeStatus& node : status.nodes) {
-    if (!node.answers()) silent.push_back(node.name);
-    if (node.state == NodeState::Unready) unready.push_back(node.name);
-    if (node.answers() && node.report->store_damaged) damaged.push_back(node.name);
-    if (node.answers() && node.report->revision_refused) outdated.push_back(node.name);
-    if (node.answers() && node.report->writes_refused_because.size() > refusal.size())
-      refusal = node.report->writes_refused_because;
+    if (node.state != NodeState::Unready || !node.report) continue;
+    for (const ConditionView& reported : node.report->conditions) {
+      for (const ConditionRule& rule : condition_rules()) {
+        if (rule.name != reported.name || rule.effect != ConditionEffect::Unready) continue;
+        status.conditions.push_back(
+            view_of_condition({rule.kind, reported.instance, reported.detail}, node.name));
+      }
+    }
   }
-  status.health = ClusterHealth::Unavailable;
-  if (silent.size() == status.nodes.size()) {
-    status.summary = "No node answers.";
-    return;
-  }
-  std::vector<std::string> unavailable;
-  std::vector<std::string> diverged;
-  for (const InstanceStatus& instance : status.instances) {
-    if (!instance.available && !is_spare_instance(instance)) unavailable.push_back(instance.name);
-    if (instance.comparison.outcome == "different") diverged.push_back(instance.name);
-  }
-  const std::size_t ready = status.nodes.size() - silent.size() - unready.size();
+}
+
+std::size_t unchecked_nodes(const ClusterStatus& status) {
   std::size_t known = status.nodes.size();
   for (const std::string& name : status.removed) {
     if (std::ranges::count(status.nodes, name, &NodeStatus::name) == 0) ++known;
   }
-  const bool partial = status.nodes_total > known;
+  return status.nodes_total > known ? status.nodes_total - known : 0;
+}
+
+void assess_health(ClusterStatus& status) {
+  const auto ready = std::ranges::count(status.nodes, NodeState::Ready, &NodeStatus::state);
   std::string& text = status.summary;
   text = std::to_string(ready) + " of " + quantity(status.nodes.size(), "node") +
          (ready == 1 ? " is ready." : " are ready.");
-  if (!silent.empty()) text += " No answer from " + listed(silent) + ".";
-  if (!unready.empty()) text += " Not ready: " + listed(unready) + ".";
-  if (!damaged.empty()) text += " A store is damaged on " + listed(damaged) + ".";
-  if (!outdated.empty()) text += " The revision cannot run on " + listed(outdated) + ".";
-  if (!refusal.empty()) text += " Out of space: " + refusal + ".";
-  if (!unavailable.empty()) text += " No node that answers can serve " + listed(unavailable) + ".";
-  if (!diverged.empty()) text += " The replicas of " + listed(diverged) + " differ.";
-  const std::vector<std::string> frozen = frozen_objects(status);
-  if (!frozen.empty()) text += " Frozen for an upgrade: " + listed(frozen) + ".";
-  const std::string faults = service_faults(status) + redundancy_faults(status);
-  text += faults + tolerance_sentence(status);
-  if (partial) {
-    text += " Not checked: " + quantity(status.nodes_total - known, "other node") + ".";
+  status.warnings.clear();
+  status.conditions.clear();
+  ConditionEffect worst = ConditionEffect::Warning;
+  for (const Condition& condition : cluster_conditions(status)) {
+    const ConditionEffect effect = rule_of(condition.kind).effect;
+    worst = std::max(worst, effect);
+    status.conditions.push_back(view_of_condition(condition, ""));
+    if (effect == ConditionEffect::Warning) {
+      status.warnings.push_back(condition.detail);
+    } else {
+      text += ' ' + condition.detail;
+    }
   }
-  if (!unavailable.empty()) return;
-  status.health = ready < status.nodes.size() || !damaged.empty() || !outdated.empty() ||
-                          !frozen.empty() || !diverged.empty() || !refusal.empty() ||
-                          !faults.empty()
-                      ? ClusterHealth::Degraded
-                  : partial ? ClusterHealth::Partial
-                            : ClusterHealth::Healthy;
+  add_reported_conditions(status);
+  const std::size_t unchecked = unchecked_nodes(status);
+  text += tolerance_sentence(status);
+  if (unchecked > 0) text += " Not checked: " + quantity(unchecked, "other node") + ".";
+  if (std::ranges::none_of(status.nodes, &NodeStatus::answers)) text = "No node answers.";
+  status.health = worst == ConditionEffect::Unavailable ? ClusterHealth::Unavailable
+                  : worst != ConditionEffect::Warning   ? ClusterHealth::Degraded
+                  : unchecked > 0                       ? ClusterHealth::Partial
+                                                        : ClusterHealth::Healthy;
 }
 
 }  // namespace
@@ -383,7 +245,6 @@ void summarize(ClusterStatus& status) {
     if (!node.answers() && node.report) node.report->instances.clear();
   }
   for (InstanceStatus& instance : status.instances) summarize_instance(instance, status.nodes);
-  status.warnings = warnings_of(status);
   assess_health(status);
 }
 

@@ -9,7 +9,7 @@
 
 namespace parley::dashboard {
 
-/// Fills in `health`, `summary`, `warnings` and the figures of `instances` from `nodes`.
+/// Fills in the conditions, the verdict and the figures of `instances` from `nodes`.
 void summarize(ClusterStatus& status);
 
 /// Such as "1 failure", or "-" if it is unknown.

@@ -85,13 +85,9 @@ std::string DiskMonitor::writes_refused_because(std::optional<InstanceId> only) 
   return text;
 }
 
-std::string DiskMonitor::unready_because() const {
-  const char* const awaited = stores_.reserve() == nullptr ? nullptr : stores_.reserve()->awaited();
-  return awaited == nullptr ? "" : std::string{"the store is waiting for "} + awaited;
-}
-
 void DiskMonitor::on_managed() {
-  std::string state = unready_because();
+  const char* const awaited = stores_.reserve() == nullptr ? nullptr : stores_.reserve()->awaited();
+  std::string state = awaited == nullptr ? "" : std::string{"the store is waiting for "} + awaited;
   if (const std::string why = writes_refused_because(); state.empty() && !why.empty())
     state = why + "; writes that add data are refused";
   if (std::exchange(logged_, state) == state) return;

@@ -29,8 +29,6 @@ class DiskMonitor final : private ManagedDisk {
   bool lacks_room_for(InstanceId instance) const { return is_full() && log_of(instance); }
   /// Empty unless writes are refused. With `only`, the other instances do not count.
   std::string writes_refused_because(std::optional<InstanceId> only = std::nullopt) const;
-  /// Empty unless a store waits for space or for a descriptor.
-  std::string unready_because() const;
   void add_metrics(MetricsText& out) const;
 
  private:

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/control/repair/recovery_steps.h"
 #include "apps/host/os/log.h"
 #include "apps/host/storage/data_loss.h"
 #include "core/kernel/recovery/policy.h"
@@ -173,7 +174,7 @@ std::string DivergenceGuard::why_never_rebuilt() const {
 std::string DivergenceGuard::why_not_rebuilt_now() const {
   for (const Replica& replica : replicas_) {
     const InstanceHealth* const health = parts_.health.find(replica.id);
-    if (health != nullptr && !health->can_spare_this_node(SteadyClock::now())) {
+    if (health != nullptr && !health->can_spare_this_node(parts_.health.now())) {
       return "more members of object " + replica.name + " are available";
     }
   }

@@ -8,7 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "apps/host/node/node_health.h"
+#include "apps/control/health/node_health.h"
+#include "apps/host/node/driver.h"
+#include "apps/host/os/metrics.h"
 #include "apps/host/storage/divergence_record.h"
 #include "apps/service/comparison/state_comparison.h"
 #include "apps/service/object_service.h"

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "apps/checkers/trace/trace.h"
+#include "apps/control/health/heartbeat.h"
 #include "apps/host/guards/program_guard.h"
 #include "apps/host/guards/refinement_guard.h"
-#include "apps/host/health/heartbeat.h"
 #include "apps/host/node/delay_reporter.h"
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"

@@ -22,10 +22,10 @@
 #include <unordered_map>
 #include <vector>
 
-#include "apps/host/health/rejected_peers.h"
 #include "apps/host/links/links.h"
 #include "apps/host/node/check_queue.h"
 #include "apps/host/node/protocol_meters.h"
+#include "apps/host/node/rejected_peers.h"
 #include "apps/host/os/event_loop.h"
 #include "apps/host/os/histogram.h"
 #include "apps/host/os/timer_heap.h"
@@ -127,7 +127,7 @@ class Driver final : public LinkReceiver, private Chooser {
   void attach(PeerFilter& filter) { filter_ = &filter; }
   /// Null: all peers are admitted.
   const PeerFilter* filter() const { return filter_; }
-  /// Where health checks go, which are frames but no statements (apps/host/health/heartbeat.h).
+  /// Where health checks go, which are frames but no statements (apps/control/health/heartbeat.h).
   void attach_heartbeats(std::function<void(PrincipalId from, ByteView frame)> take) {
     take_heartbeat_ = std::move(take);
   }

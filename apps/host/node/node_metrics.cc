@@ -7,17 +7,17 @@
 
 #include "apps/assembly/engine_of_program.h"
 #include "apps/assembly/runners/runner_notes.h"
+#include "apps/control/health/failure_margin.h"
+#include "apps/control/health/node_health.h"
 #include "apps/host/backup/backup_monitor.h"
 #include "apps/host/code/object_codes.h"
 #include "apps/host/guards/program_guard.h"
 #include "apps/host/languages/languages.h"
+#include "apps/host/node/control_metrics.h"
 #include "apps/host/node/disk_monitor.h"
 #include "apps/host/node/divergence_guard.h"
-#include "apps/host/node/failure_margin.h"
-#include "apps/host/node/node_health.h"
 #include "apps/host/node/node_reporter.h"
 #include "apps/host/node/node_service.h"
-#include "apps/host/node/recovery_monitor.h"
 #include "apps/host/node/reload_status.h"
 #include "apps/host/node/service_host.h"
 #include "apps/host/node/store_scrubber.h"
@@ -234,9 +234,9 @@ void add_links(MetricsText& out, const Tables& tables, PrincipalId self, const L
   }
 }
 
-void add_peer_probes(MetricsText& out, const Tables& tables, const PeerProbes& probes) {
+void add_peer_probes(MetricsText& out, const Tables& tables, const NodeHealth& health) {
   const std::vector<PrincipalEntry>& nodes = tables.deployment.principals;
-  auto times = probes.round_trips(SteadyClock::now());
+  auto times = health.probes().round_trips(health.now());
   std::erase_if(times, [&](const auto& entry) { return entry.first.value >= nodes.size(); });
   if (times.size() > labelled_peers_max) return;
   for (const auto& [peer, time] : times) {
@@ -275,8 +275,7 @@ std::string NodeService::metrics() const {
   const DriverStatistics& driver = driver_.statistics();
   MetricsText out;
   add_information(out, tables_, self_, process_);
-  out.gauge("parley_ready", "1 when the node can serve.", {}, unready_because().empty() ? 1 : 0);
-  health_.add_metrics(out);
+  add_control_metrics(out, control_, stores_);
   if (codes_ != nullptr) codes_->add_metrics(out);
   add_steps(out, driver);
   out.gauge("parley_requests_pending", "Requests waiting for a reply.", {},
@@ -298,14 +297,13 @@ std::string NodeService::metrics() const {
   }
   add_notes(out, tables_, self_, driver);
   add_links(out, tables_, self_, links_);
-  add_peer_probes(out, tables_, health_.probes());
-  if (running_) add_object_figures(out, objects_.service(), health_);
+  add_peer_probes(out, tables_, health());
+  if (running_) add_object_figures(out, objects_.service(), health());
   if (reporter_ != nullptr && reporter_->revisions() != nullptr)
     reporter_->revisions()->add_metrics(out);
   if (client_port_ != nullptr) client_port_->add_metrics(out);
   objects_.add_metrics(out);
   if (divergence_ != nullptr) divergence_->add_metrics(out);
-  if (recovery_ != nullptr) recovery_->add_metrics(out);
   if (reloads_ != nullptr) reloads_->add_metrics(out);
   if (disk_ != nullptr) disk_->add_metrics(out);
   if (backup_ != nullptr) backup_->add_metrics(out);

@@ -18,11 +18,9 @@
 #include "apps/host/keys/certificate_files.h"
 #include "apps/host/node/disk_monitor.h"
 #include "apps/host/node/divergence_guard.h"
-#include "apps/host/node/node_health.h"
 #include "apps/host/node/node_runtime.h"
 #include "apps/host/node/object_call.h"
 #include "apps/host/node/program_ports.h"
-#include "apps/host/node/recovery_monitor.h"
 #include "apps/host/node/store_scrubber.h"
 #include "apps/host/node/stored_proofs.h"
 #include "apps/host/os/log.h"
@@ -80,8 +78,7 @@ void NodeRuntime::use_tables(const Reload& next) {
   driver_->reload(next);
   calls_->find_replicas();
   codes_->start();
-  health_->follow_tables();
-  recovery_->start();
+  control_->follow_tables();
   scrubber_->follow(*stores_);
   links_->dial(companions());
   proofs_->on_keys();

@@ -4,15 +4,16 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/control/health/failure_margin.h"
+#include "apps/control/health/node_health.h"
 #include "apps/host/backup/backup_monitor.h"
 #include "apps/host/code/object_codes.h"
+#include "apps/host/dashboard/cluster_conditions.h"
 #include "apps/host/dashboard/configuration.h"
 #include "apps/host/dashboard/resource_use.h"
 #include "apps/host/dashboard/status_json.h"
 #include "apps/host/dashboard/summary.h"
 #include "apps/host/node/disk_monitor.h"
-#include "apps/host/node/failure_margin.h"
-#include "apps/host/node/node_health.h"
 #include "apps/host/node/object_call.h"
 #include "apps/host/node/store_scrubber.h"
 #include "apps/host/revision/revision_service.h"
@@ -65,8 +66,7 @@ bool was_removed(const Tables& tables, const NodeHealth& health, PrincipalId nod
     const InstanceHealth* watched = health.find(route.id);
     if (watched == nullptr || !route.roles.empty()) return false;
     const InstanceHealth::View& view = watched->view();
-    const std::optional<InstanceHealth::Leader> leader =
-        watched->verdict(SteadyClock::now()).leader;
+    const std::optional<InstanceHealth::Leader> leader = watched->verdict(health.now()).leader;
     if (!leader || !view.available || !view.replica || view.is_byzantine) return false;
     // An Oracle that replaces failed members by itself does not record what the operator wants.
     if (!route.wires.empty() && view.replica->wanted.empty()) return false;
@@ -177,12 +177,14 @@ dashboard::NodeReport NodeReporter::report() const {
       .version = parts_.process.version,
       .config_hash = parts_.process.config_hash,
       .uptime_seconds = static_cast<std::uint64_t>(uptime.count()),
-      .unready_because = parts_.service.unready_because(),
       .serves_clients = client_port_ != nullptr,
       .clients = client_port_ == nullptr ? 0 : client_port_->load().connections,
       .plugins = dashboard::describe_plugins(*tables.catalogue),
       .load = load_.series(now),
       .store_damaged = scrubber_ != nullptr && scrubber_->has_damage()};
+  for (const Condition& condition : parts_.service.conditions())
+    made.conditions.push_back(dashboard::view_of_condition(condition, self));
+  if (!made.conditions.empty()) made.unready_because = made.conditions.front().detail;
   if (const DiskMonitor* disk = parts_.service.disk())
     made.writes_refused_because = disk->writes_refused_because();
   if (revisions_ != nullptr) revisions_->add_to(made);
@@ -201,7 +203,7 @@ dashboard::NodeReport NodeReporter::report() const {
 }
 
 void NodeReporter::add_connections(dashboard::NodeReport& made) const {
-  for (const auto& [peer, time] : parts_.health.probes().round_trips(SteadyClock::now())) {
+  for (const auto& [peer, time] : parts_.health.probes().round_trips(parts_.health.now())) {
     made.links.push_back(
         {name(peer), time.has_value(), static_cast<std::uint64_t>(time.value_or(0s) / 1us)});
   }
@@ -226,6 +228,7 @@ std::string NodeReporter::report_for_peer() const {
   if (text.size() + report_framing_size <= parts_.tables.deployment.limits.frame_bytes) return text;
   made.events.clear();
   made.commands.clear();
+  made.conditions.clear();
   made.load = {};
   return dashboard::encode_report(made);
 }
@@ -282,7 +285,7 @@ dashboard::InstanceView NodeReporter::view_of_instance(const InstanceRoute& rout
 void NodeReporter::add_quorum(const InstanceRoute& route, dashboard::InstanceView& view) const {
   const InstanceHealth* health = parts_.health.find(route.id);
   if (health == nullptr) return;
-  const InstanceHealth::Verdict verdict = health->verdict(SteadyClock::now());
+  const InstanceHealth::Verdict verdict = health->verdict(parts_.health.now());
   const Membership& membership = *health->view().membership;
   if (parts_.driver.node().suspension(route.id) != nullptr) {
     view.role = "suspended";

@@ -9,7 +9,7 @@
 #include "apps/host/keys/certificate_files.h"
 #include "apps/host/node/disk_monitor.h"
 #include "apps/host/node/divergence_guard.h"
-#include "apps/host/node/leader_transfers.h"
+#include "apps/host/node/host_environment.h"
 #include "apps/host/node/node_reporter.h"
 #include "apps/host/node/store_scrubber.h"
 #include "apps/host/node/stored_proofs.h"
@@ -28,7 +28,6 @@ constexpr auto stop_poll_interval = std::chrono::milliseconds{2};
 /// How long a stopping node waits for answers to requests, and for all the rest.
 constexpr auto answers_time_max = std::chrono::seconds{1};
 constexpr auto stop_time_max = std::chrono::seconds{3};
-constexpr auto leadership_transfer_time_max = std::chrono::seconds{2};
 
 }  // namespace
 
@@ -88,26 +87,27 @@ Status NodeRuntime::open_parts() {
       std::make_unique<Links>(loop_, tables_, *setup_.keys, setup_.self, random_number(), *driver_);
   links_->use_tls(std::move(*tls));
   driver_->attach(*links_);
-  health_ = std::make_unique<NodeHealth>(tables_, setup_.self, loop_, *driver_, *links_);
   driver_->attach_heartbeats([this](PrincipalId from, ByteView frame) {
     if (client_port_ != nullptr && client_port_->on_frame(from, frame)) return;
     if (revisions_ != nullptr && revisions_->on_frame(from, frame)) return;
-    if (!reporter_->on_frame(from, frame)) health_->on_heartbeat(from, frame);
+    if (!reporter_->on_frame(from, frame)) control_->on_frame(from, frame);
   });
   objects_ =
       std::make_unique<ServiceHost>(loop_, tables_, setup_.self, *driver_, setup_.nodes_in_process);
-  transfers_ = std::make_unique<LeaderTransfers>(objects_->service(), *health_, *links_);
-  service_ = std::make_unique<NodeService>(*objects_, *driver_, *links_, *health_, process_);
-  recovery_ = std::make_unique<RecoveryMonitor>(loop_, tables_, *driver_, *stores_,
-                                                [this](const Error& error) { finish(error); });
-  service_->tell_of(*recovery_);
+  environment_ = std::make_unique<HostEnvironment>(HostEnvironment::Parts{
+      objects_->service(), *driver_, *links_, *stores_,
+      [this](InstanceId id) { return revisions_ != nullptr && revisions_->is_starting(id); },
+      [this](const Error& error) { finish(error); }});
+  control_ = std::make_unique<NodeControl>(*environment_);
+  service_ =
+      std::make_unique<NodeService>(*objects_, *driver_, *links_, *stores_, *control_, process_);
   service_->tell_of(reload_status_);
   programs_ = std::make_unique<ProgramPorts>(tables_, setup_.self, *driver_, loop_);
   driver_->attach(*programs_);
   service_->serve(*programs_);
   reporter_ = std::make_unique<NodeReporter>(
-      NodeReporter::Parts{loop_, tables_, setup_.self, *driver_, *links_, *health_, *service_,
-                          objects_->service(), process_});
+      NodeReporter::Parts{loop_, tables_, setup_.self, *driver_, *links_, control_->health(),
+                          *service_, objects_->service(), process_});
   service_->serve(*reporter_);
   if (Status supervised = supervise_plugins(); !supervised) return supervised;
   if (Status listening = links_->listen(); !listening) return listening;
@@ -121,7 +121,7 @@ Status NodeRuntime::open_parts() {
 Status NodeRuntime::supervise_plugins() {
   const Task restart = [this] { setup_.restart(process_.config_hash); };
   divergence_ = std::make_unique<DivergenceGuard>(
-      DivergenceGuard::Parts{loop_, *driver_, objects_->service(), *health_, directory(),
+      DivergenceGuard::Parts{loop_, *driver_, objects_->service(), control_->health(), directory(),
                              setup_.restart ? restart : Task{}});
   divergence_->prepare(recovered_);
   service_->serve(*divergence_);
@@ -223,19 +223,14 @@ void NodeRuntime::boot(Boot boot) {
   if (driver_->has_failed()) return;
   log_instance_numbers();
   watch_stored_data();
-  recovery_->start();
   links_->dial(companions());
   objects_->start();
   disk_ = std::make_shared<DiskMonitor>(objects_->service(), *driver_, *stores_);
   service_->tell_of(*disk_);
   service_->set_running(true);
-  health_->ignore_spares([this](InstanceId id) {
-    return objects_->service().serving(id) != id ||
-           (revisions_ != nullptr && revisions_->is_starting(id));
-  });
-  health_->start();
+  control_->start();
   divergence_->start();
-  backup_ = std::make_shared<BackupMonitor>(objects_->service(), *health_);
+  backup_ = std::make_shared<BackupMonitor>(objects_->service(), control_->health());
   service_->tell_of(*backup_);
   reporter_->tell_of(*backup_);
   if (const Status follows = follow_revisions(); !follows) return finish(follows);
@@ -251,7 +246,7 @@ Status NodeRuntime::follow_revisions() {
   revisions_ = std::make_shared<revision::RevisionService>(
       revision::RevisionService::Parts{loop_, *setup_.host_loop, objects_->service(), *links_,
                                        *setup_.revisions, setup_.reload,
-                                       pinged_progress(*health_, setup_.self), directory()},
+                                       control_->health().progress(), directory()},
       std::move(*stored));
   reporter_->tell_of(*revisions_);
   return {};
@@ -283,7 +278,6 @@ PrincipalSet NodeRuntime::companions() const {
 void NodeRuntime::on_tick() {
   calls_->on_tick();
   if (!stopping_) links_->dial(companions());  // Members may be others by now.
-  if (!stopping_) transfers_->spread();
   if (trace_ != nullptr) trace_->flush();
   tick_.start_after(tick_interval);
 }
@@ -297,7 +291,7 @@ void NodeRuntime::begin_stop() {
   log_info(name(), "stopping");
   stop_began_ = SteadyClock::now();
   service_->set_running(false);
-  health_->stop();
+  control_->begin_stop();
   divergence_->stop();
   if (disk_ != nullptr) disk_->stop();
   http_->stop_listening();
@@ -312,12 +306,11 @@ void NodeRuntime::begin_stop() {
 void NodeRuntime::continue_stop() {
   const auto waited = SteadyClock::now() - stop_began_;
   // The nodes of one process stop together, so they cannot take over from each other.
-  const bool has_left = !receiving_ || setup_.nodes_in_process > 1 ||
-                        waited > leadership_transfer_time_max || transfers_->leave();
+  const bool has_left = !receiving_ || setup_.nodes_in_process > 1 || control_->leave();
   // Answers may still need the peers; after them nothing is taken in.
   if (receiving_ && has_left && (clients_idle() || waited > answers_time_max)) {
     receiving_ = false;
-    recovery_->flush();
+    control_->finish_stop();
     links_->stop_receiving();
   }
   links_->flush();

@@ -11,14 +11,13 @@
 #include <thread>
 
 #include "apps/assembly/live_tables.h"
+#include "apps/control/node_control.h"
 #include "apps/host/admin/admin_socket.h"
 #include "apps/host/guards/program_guard.h"
 #include "apps/host/http/http_listener.h"
 #include "apps/host/node/client_port.h"
 #include "apps/host/node/driver.h"
-#include "apps/host/node/node_health.h"
 #include "apps/host/node/node_service.h"
-#include "apps/host/node/recovery_monitor.h"
 #include "apps/host/node/reload_status.h"
 #include "apps/host/node/reloader.h"
 #include "apps/host/node/service_host.h"
@@ -28,7 +27,6 @@
 namespace parley {
 
 class CallMonitor;
-class LeaderTransfers;
 class NodeReporter;
 
 class NodeRuntime {
@@ -137,14 +135,13 @@ class NodeRuntime {
   std::unique_ptr<Driver> driver_;
   std::unique_ptr<CallMonitor> calls_;
   std::unique_ptr<ObjectCodes> codes_;
-  std::unique_ptr<RecoveryMonitor> recovery_;
   std::unique_ptr<Links> links_;
-  std::unique_ptr<NodeHealth> health_;
   std::unique_ptr<ProgramPorts> programs_;
   std::shared_ptr<StoreScrubber> scrubber_;
   std::shared_ptr<StoredProofs> proofs_;
   std::unique_ptr<ServiceHost> objects_;
-  std::unique_ptr<LeaderTransfers> transfers_;
+  std::unique_ptr<NodeEnvironment> environment_;
+  std::unique_ptr<NodeControl> control_;
   std::shared_ptr<DiskMonitor> disk_;
   std::shared_ptr<BackupMonitor> backup_;
   std::unique_ptr<DivergenceGuard> divergence_;

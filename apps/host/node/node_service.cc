@@ -10,12 +10,10 @@
 #include "apps/host/keys/secrets.h"
 #include "apps/host/node/disk_monitor.h"
 #include "apps/host/node/divergence_guard.h"
-#include "apps/host/node/node_health.h"
 #include "apps/host/node/node_reporter.h"
 #include "apps/host/node/object_call.h"
 #include "apps/host/node/object_state.h"
 #include "apps/host/node/object_verify.h"
-#include "apps/host/node/recovery_monitor.h"
 #include "apps/host/node/state_exports.h"
 #include "apps/host/os/entropy.h"
 #include "apps/service/transfer/branch_call.h"
@@ -169,13 +167,6 @@ HttpResponse NodeService::readiness(std::string_view query) const {
   // A load balancer must still pass the deletes that end the shortage.
   return {.status = query == "writes" ? 503 : 200,
           .body = "ready for reads and deletes only: " + full + "\n"};
-}
-
-std::string NodeService::unready_because(std::optional<InstanceId> only) const {
-  if (std::string waits = disk_ == nullptr ? "" : disk_->unready_because(); !waits.empty())
-    return waits;
-  const std::string conflict = recovery_ == nullptr ? "" : recovery_->unready_because(only);
-  return conflict.empty() ? health_.unready_because(only) : conflict;
 }
 
 void NodeService::serve_object(const HttpRequest& request, std::string_view rest,

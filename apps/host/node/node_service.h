@@ -6,7 +6,7 @@
 //   GET  /status                  node_reporter.h
 //   GET  /metrics                 Prometheus text
 //   GET  /healthz                 the loop turns
-//   GET  /readyz                  apps/host/node/node_health.h
+//   GET  /readyz                  apps/control/health/node_health.h
 //   POST /objects/NAME/CALL       object_call.h
 //        /objects/NAME/members    object_members.h
 //        /objects/NAME/code       apps/host/code/object_codes.h
@@ -24,6 +24,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/control/node_control.h"
 #include "apps/host/http/http_listener.h"
 #include "apps/host/links/links.h"
 #include "apps/host/node/client_port.h"
@@ -38,13 +39,12 @@ namespace parley {
 class BackupMonitor;
 class DiskMonitor;
 class DivergenceGuard;
-class NodeHealth;
 class NodeReporter;
 class ObjectCodes;
-class RecoveryMonitor;
 class ReloadStatus;
 class StateExports;
 class StoredProofs;
+class Stores;
 class StoreScrubber;
 
 /// Only `config_hash` changes while the process runs, by a reload.
@@ -56,16 +56,17 @@ struct ProcessFacts {
 
 class NodeService {
  public:
-  NodeService(ServiceHost& objects, Driver& driver, const Links& links, NodeHealth& health,
-              const ProcessFacts& process)
+  NodeService(ServiceHost& objects, Driver& driver, const Links& links, const Stores& stores,
+              NodeControl& control, const ProcessFacts& process)
       : objects_(objects),
         tables_(objects.service().tables()),
         self_(objects.service().self()),
         driver_(driver),
         links_(links),
-        health_(health),
+        stores_(stores),
+        control_(control),
         process_(process),
-        members_(objects.service(), health) {}
+        members_(objects.service(), control.health()) {}
 
   /// Answers a request to the `metrics` address.
   void handle(const HttpRequest& request, bool loopback, HttpListener::Respond respond);
@@ -78,7 +79,6 @@ class NodeService {
   bool running() const { return running_; }
   /// Effect: the port's metrics are told with the node's. It outlives this.
   void tell_of(const ClientPort& port) { client_port_ = &port; }
-  void tell_of(const RecoveryMonitor& recovery) { recovery_ = &recovery; }
   void tell_of(const ReloadStatus& reloads) { reloads_ = &reloads; }
   void tell_of(const StoreScrubber& scrubber) { scrubber_ = &scrubber; }
   void tell_of(StoredProofs& proofs) { proofs_ = &proofs; }
@@ -96,8 +96,11 @@ class NodeService {
 
   /// Why the node cannot serve; empty when it can.
   /// With `only`, the other instances do not count.
-  std::string unready_because(std::optional<InstanceId> only = std::nullopt) const;
-  const NodeHealth& health() const { return health_; }
+  std::string unready_because(std::optional<InstanceId> only = std::nullopt) const {
+    return control_.unready_because(only);
+  }
+  Conditions conditions() const { return control_.conditions(); }
+  const NodeHealth& health() const { return control_.health(); }
   std::string metrics() const;
 
  private:
@@ -119,7 +122,8 @@ class NodeService {
   PrincipalId self_;
   Driver& driver_;
   const Links& links_;
-  NodeHealth& health_;
+  const Stores& stores_;
+  NodeControl& control_;
   const ProcessFacts& process_;
   std::optional<std::string> password_;
   ObjectMembers members_;
@@ -130,7 +134,6 @@ class NodeService {
   const BackupMonitor* backup_ = nullptr;
   const DiskMonitor* disk_ = nullptr;
   StoredProofs* proofs_ = nullptr;
-  const RecoveryMonitor* recovery_ = nullptr;
   const ReloadStatus* reloads_ = nullptr;
   DivergenceGuard* divergence_ = nullptr;
   ProgramPorts* programs_ = nullptr;

@@ -3,34 +3,20 @@
 
 #include <utility>
 
-#include "apps/host/node/node_health.h"
+#include "apps/control/health/node_health.h"
 #include "apps/host/node/object_call.h"
 #include "apps/text/json_writer.h"
 #include "core/api/reconfigure.h"
 
 namespace parley {
-
-MemberChanger::Progress pinged_progress(const NodeHealth& health, PrincipalId self) {
-  return [&health, self](InstanceId instance, PrincipalId node,
-                         Duration since) -> std::optional<std::uint64_t> {
-    const InstanceHealth* watched = health.find(instance);
-    if (watched == nullptr) return std::nullopt;
-    const InstanceReport own = watched->report(SteadyClock::now());
-    const InstanceReport* report =
-        node == self ? &own : watched->report_since(node, InstanceHealth::Time{since});
-    if (report == nullptr || !report->available) return std::nullopt;
-    return report->committed;
-  };
-}
-
 namespace {
 
 /// No leader talks to a standby, so its backend reports no quorum. Its pings know better.
-std::optional<SharedBytes> naming_leader(const InstanceHealth* health,
+std::optional<SharedBytes> naming_leader(const InstanceHealth* health, Duration now,
                                          const std::optional<SharedBytes>& refusal) {
   const std::optional<Outcome> outcome = refusal ? decode_outcome(*refusal) : std::nullopt;
   if (health == nullptr || !outcome || outcome->kind != OutcomeKind::NoQuorum) return refusal;
-  const InstanceHealth::Verdict verdict = health->verdict(SteadyClock::now());
+  const InstanceHealth::Verdict verdict = health->verdict(now);
   if (!verdict.leader || verdict.is_leader) return refusal;
   return SharedBytes{
       encode_outcome({.kind = OutcomeKind::Preempted, .owner = verdict.leader->node})};
@@ -41,7 +27,7 @@ std::optional<SharedBytes> naming_leader(const InstanceHealth* health,
 ObjectMembers::ObjectMembers(ObjectService& service, const NodeHealth& health)
     : tables_(service.tables()),
       health_(health),
-      changer_(service.driver(), tables_, pinged_progress(health, service.self())) {}
+      changer_(service.driver(), tables_, health.progress()) {}
 
 MemberChanger::Done ObjectMembers::responding(const InstanceRoute& instance,
                                               Respond respond) const {
@@ -61,7 +47,8 @@ MemberChanger::Done ObjectMembers::responding(const InstanceRoute& instance,
       case Kind::Unknown:
         return send(json_failure(504, answer.reason));
       case Kind::BackendRefused:
-        return send(refusal(instance, naming_leader(health_.find(instance.id), answer.outcome)));
+        return send(refusal(
+            instance, naming_leader(health_.find(instance.id), health_.now(), answer.outcome)));
     }
   };
 }

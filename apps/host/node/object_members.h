@@ -17,9 +17,6 @@ namespace parley {
 
 class NodeHealth;
 
-/// Takes the progress of peers from their replies to this node's pings.
-MemberChanger::Progress pinged_progress(const NodeHealth& health, PrincipalId self);
-
 /// Belongs to one node's loop, and outlives its calls.
 class ObjectMembers {
  public:

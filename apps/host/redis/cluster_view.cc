@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/redis/cluster_view.h"
 
-#include "apps/host/node/node_health.h"
+#include "apps/control/health/node_health.h"
 #include "apps/host/node/node_service.h"
 #include "apps/kv/command_words.h"
 #include "core/api/store.h"
@@ -39,7 +39,7 @@ ClusterView view_of_cluster(const ClientPortParts& parts, const PortFacts& facts
   InstanceHealth::Verdict verdict;
   if (const InstanceHealth* health =
           facts.has_object() ? parts.service.health().find(object) : nullptr) {
-    verdict = health->verdict(SteadyClock::now());
+    verdict = health->verdict(parts.service.health().now());
     listed |= health->view().membership->members;
     view.members_count = health->view().membership->members.size();
     view.offset = health->view().replica.value_or(ReplicaStatus{}).committed;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/redis/peer_queries.h"
 
-#include "apps/host/health/heartbeat.h"
+#include "apps/control/health/heartbeat.h"
 #include "apps/host/links/links.h"
 #include "apps/host/os/entropy.h"
 

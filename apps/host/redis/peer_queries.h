@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Asks the Redis ports of the other nodes about their clients, for INFO and CLIENT LIST. Questions
-// travel over the links like heartbeats (apps/host/health/heartbeat.h), so they need no quorum and
-// stay out of the log. They carry no MAC of their own, and therefore change nothing.
+// travel over the links like heartbeats (apps/control/health/heartbeat.h), so they need no quorum
+// and stay out of the log. They carry no MAC of their own, and therefore change nothing.
 //
 //   message = 0xFF to:varint round:u64 kind:u8 content:bytes     kind: 16 Command, 17 CommandReply
 #pragma once

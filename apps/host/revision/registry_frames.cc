@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/revision/registry_frames.h"
 
-#include "apps/host/health/heartbeat.h"
+#include "apps/control/health/heartbeat.h"
 #include "core/base/codec.h"
 
 namespace parley::revision {

@@ -105,14 +105,6 @@ void RevisionService::on_stored(const Revision& revision) {
   log_error_with_data(revision.names_of({self}), text, ": " + revision.failure);
 }
 
-bool RevisionService::is_starting(InstanceId instance) const {
-  const SharedRevision& current = reconciler_.revision();
-  if (current == nullptr || current->step() == nullptr || current->steps_done > 0) return false;
-  return std::ranges::any_of(current->steps, [&](const PlanStep& step) {
-    return step.kind == StepKind::Adopt && step.instance == instance;
-  });
-}
-
 void RevisionService::add_to(dashboard::NodeReport& report) {
   const ChangeProgress progress = reconciler_.progress();
   if (progress.revision == nullptr) return;

@@ -39,8 +39,7 @@ class RevisionService final : private ReconcilerHost {
   /// Returns false unless the frame is an authentic one of the registry.
   bool on_frame(PrincipalId from, ByteView frame);
   void serve(const HttpRequest& request, const HttpListener::Respond& respond);
-  /// Whether the change in progress has added the instance, and still waits for nodes to start it.
-  bool is_starting(InstanceId instance) const;
+  bool is_starting(InstanceId instance) const { return reconciler_.is_starting(instance); }
   void add_to(dashboard::NodeReport& report);
   void add_metrics(MetricsText& out) const;
 

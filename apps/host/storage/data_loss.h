@@ -1,13 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // What the host does about a store that has lost data: it notes the loss on disk before it changes
-// anything, sets damaged files aside, and tells the operator what to do where the node cannot
-// recover. The recovery itself is the kernel's (core/kernel/recovery).
+// anything, and sets damaged files aside. The recovery is the kernel's (core/kernel/recovery).
 #pragma once
 
 #include <filesystem>
-#include <optional>
-#include <string>
 
 #include "core/base/result.h"
 #include "core/kernel/node.h"
@@ -22,9 +19,5 @@ void remove_loss_marker(const std::filesystem::path& directory);
 
 /// Moves a store's directory to `damaged/STORE.N` next to it, and returns the new path.
 Result<std::filesystem::path> set_store_aside(const std::filesystem::path& store);
-
-/// Why the node cannot recover from a loss of data, and the steps that the operator has to take.
-/// nullopt: it can recover.
-std::optional<std::string> manual_recovery_steps(const Tables& tables, PrincipalId self);
 
 }  // namespace parley

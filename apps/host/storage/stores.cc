@@ -11,6 +11,7 @@
 #include <cstring>
 
 #include "apps/assembly/numbering.h"
+#include "apps/control/repair/recovery_steps.h"
 #include "apps/host/keys/proof_keys.h"
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"

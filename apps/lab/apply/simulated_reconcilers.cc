@@ -46,13 +46,8 @@ class SimulatedReconcilers::Host final : public revision::ReconcilerHost {
   const DeploymentVersion& version() const { return version_; }
 
   void send(PrincipalId to, ByteView message) override {
-    const Duration now = all_.world_.now();
-    all_.world_.network().route(node_, to, now, [&](const Arrival& arrival) {
-      if (arrival.flips != 0) return;
-      all_.hosts_.schedule(arrival.at - now,
-                           [all = &all_, from = node_, to, bytes = SharedBytes{message}] {
-                             all->deliver(from, to, bytes);
-                           });
+    all_.hosts_.send(node_, to, [all = &all_, from = node_, to, bytes = SharedBytes{message}] {
+      all->deliver(from, to, bytes);
     });
   }
 

@@ -200,6 +200,12 @@ void SimulatedHosts::schedule_on(PrincipalId node, std::uint64_t incarnation, Du
   });
 }
 
+void SimulatedHosts::send(PrincipalId from, PrincipalId to, const Task& deliver) {
+  world_.network().route(from, to, world_.now(), [&](const Arrival& arrival) {
+    if (arrival.flips == 0) schedule(arrival.at - world_.now(), deliver);
+  });
+}
+
 void SimulatedHosts::on_alarm(const Alarm& alarm) {
   tasks_.take(alarm.detail)();
 }

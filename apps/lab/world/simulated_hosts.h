@@ -47,6 +47,8 @@ class SimulatedHosts {
   void schedule_on(PrincipalId node, Duration delay, Task task);
   /// Runs a task that belongs to no node, so that no fault delays it.
   void schedule(Duration delay, Task task);
+  /// Sends a message between hosts, and runs `deliver` for each copy that arrives undamaged.
+  void send(PrincipalId from, PrincipalId to, const Task& deliver);
 
   /// Sets the node's wall clock wrong, unless that would make more than a minority wrong.
   bool jump(PrincipalId node, Prng& prng);

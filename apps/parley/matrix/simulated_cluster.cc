@@ -5,16 +5,14 @@
 #include "apps/assembly/reload_rules.h"
 #include "apps/host/redis/client_buffers.h"
 #include "apps/host/startup/opened_deployment.h"
-#include "apps/host/storage/data_loss.h"
+#include "apps/lab/control/simulated_controls.h"
 #include "apps/lab/matrix/scenario_run.h"
 #include "apps/lab/redis/simulated_port.h"
 #include "apps/lab/world/lost_records.h"
 #include "apps/lab/world/rollout.h"
 #include "apps/parley/campaign/document_reader.h"
 #include "apps/parley/matrix/simulated_commands.h"
-#include "apps/parley/matrix/simulated_health.h"
 #include "apps/service/resp_settings.h"
-#include "core/kernel/recovery/guard.h"
 #include "core/loader/sha256.h"
 
 namespace parley::matrix {
@@ -61,7 +59,12 @@ class SimulatedCluster final : public Cluster,
   Status stop(NodeIndex node, Stop how) override {
     const PrincipalId id{node};
     if (how == Stop::Terminate) {
+      NodeControl& control = controls_.of(id);
+      control.begin_stop();
       hosts_.service(id).stop();
+      while (!control.leave()) sleep(2ms);
+      control.finish_stop();
+      sleep(1ms);  // The world delivers its request to the kernel.
       await(
           1s, [&] { return world_.disk(id).synced() == world_.disk(id).appended(); }, 1ms);
     }
@@ -71,18 +74,18 @@ class SimulatedCluster final : public Cluster,
 
   /// A kernel that has refused stays silent, so it need not be stopped as a real node would be.
   std::optional<Error> exit_of(NodeIndex node) override {
-    const Node* kernel = world_.kernel(PrincipalId{node});
-    if (kernel == nullptr || kernel->participation(guard_instance) != Participation::Refused)
-      return std::nullopt;
-    return Error{
-        ErrorCode::Io,
-        manual_recovery_steps(tables_, PrincipalId{node}).value_or("the node refuses its data")};
+    return controls_.exit_of(PrincipalId{node});
   }
 
   std::string unready_reason(NodeIndex node) override {
-    return health_.unready_reason(PrincipalId{node});
+    return controls_.of(PrincipalId{node}).unready_because();
   }
-  bool leads(NodeIndex node) override { return health_.leads(PrincipalId{node}, object_); }
+  bool leads(NodeIndex node) override {
+    const PrincipalId id{node};
+    const NodeHealth& health = controls_.of(id).health();
+    const InstanceHealth* const object = health.find(hosts_.service(id).serving(object_));
+    return object != nullptr && object->verdict(health.now()).is_leader;
+  }
 
   std::shared_ptr<Stream> connect(NodeIndex node) override {
     auto stream = std::make_shared<Stream>();
@@ -234,13 +237,14 @@ class SimulatedCluster final : public Cluster,
     return Founding::ByMajority;
   }
 
-  void on_adopted(PrincipalId node) override { health_.follow_tables(node); }
+  void on_adopted(PrincipalId node) override { controls_.of(node).follow_tables(); }
 
   void on_booted(PrincipalId node) override {
     reconcilers_.on_booted(node);
-    health_.follow_tables(node);
+    controls_.on_booted(node);
     ObjectService& service = hosts_.service(node);
-    changers_.try_emplace(node, service.driver(), service.tables(), health_.progress_seen_by(node));
+    changers_.try_emplace(node, service.driver(), service.tables(),
+                          controls_.of(node).health().progress());
     if (std::ranges::count(store_.layout.ports(), node.value) == 0) return;
     const RespSettings& settings = resp_of(tables_.deployment);
     ports_.try_emplace(node, service, service.serving(object_), settings.request_timeout,
@@ -251,13 +255,13 @@ class SimulatedCluster final : public Cluster,
   void on_crashed(PrincipalId node) override {
     if (const auto port = ports_.extract(node)) port.mapped().on_crashed();
     changers_.erase(node);
-    health_.on_crashed(node);
+    controls_.on_crashed(node);
     reconcilers_.on_crashed(node);
   }
 
   void on_step(PrincipalId node, const NodeInput& input,
-               const std::vector<std::uint64_t>& /*chosen*/,
-               const NodeOutput& /*output*/) override {
+               const std::vector<std::uint64_t>& /*chosen*/, const NodeOutput& output) override {
+    controls_.on_step(node, output);
     if (std::holds_alternative<Reload>(input)) return;  // The service lacks the new tables yet.
     if (const auto port = ports_.find(node); port != ports_.end()) port->second.on_settled();
   }
@@ -283,7 +287,7 @@ class SimulatedCluster final : public Cluster,
   World world_;
   SimulatedHosts hosts_{world_, tables_, {}, node_memory / 4};
   changes::SimulatedReconcilers reconcilers_{world_, hosts_, revisions_, *this, Prng{prng_}.next()};
-  SimulatedHealth health_{world_, hosts_};
+  SimulatedControls controls_{world_, hosts_, reconcilers_};
   std::map<PrincipalId, MemberChanger> changers_;
   std::map<PrincipalId, resp::SimulatedPort> ports_;
   std::vector<Connection> connections_;

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <ctime>
+#include <set>
 
 #include "apps/host/dashboard/status_json.h"
 #include "apps/host/dashboard/summary.h"
@@ -277,6 +278,11 @@ std::string status_text(const ClusterStatus& status) {
                      '\n';
   for (const std::string& warning : status.warnings)
     text += "warning: " + printable(warning) + '\n';
+  std::set<std::string> advised;
+  for (const dashboard::ConditionView& condition : status.conditions) {
+    if (advised.insert(condition.name).second)
+      text += printable("remedy for " + condition.name + ": " + condition.remedy) + '\n';
+  }
   return text + nodes_text(status) + instances_text(status) +
          counts_text(status, "Commands", &dashboard::NodeReport::commands) +
          counts_text(status, "Errors", &dashboard::NodeReport::errors) + connections_text(status) +

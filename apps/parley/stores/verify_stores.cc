@@ -16,7 +16,7 @@
 namespace parley {
 namespace {
 
-using Condition = StoreReport::Condition;
+using StoreCondition = StoreReport::Condition;
 using StoreReports = std::map<std::filesystem::path, StoreReport>;
 
 /// The directory and the plugin of each store that the node has or should have.
@@ -40,7 +40,8 @@ Result<StoreReport> inspect_store(const PluginScan& plugins, const std::filesyst
   std::error_code failure;
   if (!std::filesystem::exists(path, failure) || std::filesystem::is_empty(path, failure)) {
     if (failure) return Error{ErrorCode::Io, path.string() + ": " + failure.message()};
-    return StoreReport{Condition::Damaged, path.string() + ": all files of the store are missing"};
+    return StoreReport{StoreCondition::Damaged,
+                       path.string() + ": all files of the store are missing"};
   }
   const PluginKey wanted{PARLEY_KIND_STORE, name};
   const LoadedPlugins loaded = load_plugins(plugins, {&wanted, 1});
@@ -52,7 +53,7 @@ Result<StoreReport> inspect_store(const PluginScan& plugins, const std::filesyst
   return loaded.catalogue.store(name)->inspect(path, default_config(*plugin->descriptor));
 }
 
-const char* condition_name(Condition condition) {
+const char* condition_name(StoreCondition condition) {
   constexpr const char* names[] = {"not checked", "intact", "torn tail", "damaged"};
   return names[static_cast<std::size_t>(condition)];
 }
@@ -64,9 +65,9 @@ void print_reports(const StoreReports& reports) {
       fmt::print(" ({}, {})", quantity(report.files, "file"), quantity(report.bytes, "byte"));
     fmt::print("\n");
     if (!report.detail.empty()) fmt::print("  {}\n", report.detail);
-    if (report.condition == Condition::Unchecked) {
+    if (report.condition == StoreCondition::Unchecked) {
       fmt::print("  This store plugin cannot check its files.\n");
-    } else if (report.condition == Condition::TornTail) {
+    } else if (report.condition == StoreCondition::TornTail) {
       fmt::print(
           "  A crash during a write causes this, and so does damage to the last append. The node\n"
           "  drops that append when it starts, and treats it as possibly acknowledged.\n");
@@ -108,14 +109,14 @@ int verify_stores(const VerifyStoresRequest& request) {
                 request.json);
   }
   if (!directory->store() && !directory->record()) {
-    reports[directory->path() / "cluster.toml"] = {Condition::Damaged,
+    reports[directory->path() / "cluster.toml"] = {StoreCondition::Damaged,
                                                    "The file is missing or malformed."};
   }
   request.json ? print_reports_as_json(reports) : print_reports(reports);
   int code = exit_code::ok;
   for (const auto& [path, report] : reports) {
-    if (report.condition == Condition::Damaged) return exit_code::check_failed;
-    if (report.condition != Condition::Intact) code = exit_code::undecided;
+    if (report.condition == StoreCondition::Damaged) return exit_code::check_failed;
+    if (report.condition != StoreCondition::Intact) code = exit_code::undecided;
   }
   return code;
 }

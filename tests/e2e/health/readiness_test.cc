@@ -32,6 +32,11 @@ TEST_P(QuorumTest, PausedPeersAreNoQuorum) {
   EXPECT_EQ(cluster_.of_kv(node, "parley_has_leader"), has_leader ? 0 : -1);
   EXPECT_EQ(cluster_.of_kv(node, "parley_is_leader"), has_leader ? 0 : -1);
   EXPECT_EQ(occurrences(cluster_.log_of(node).substr(logged), "object kv: quorum lost"), 1u);
+  EXPECT_EQ(occurrences(cluster_.log_of(node), "3 of 3 members are available"), 0u);
+  EXPECT_THAT(
+      cluster_.get(node, "/metrics").body,
+      HasSubstr(R"(parley_condition{condition="no_quorum",effect="unready",instance="kv"} 1)"));
+  EXPECT_THAT(cluster_.get(node, "/status").body, HasSubstr(R"("name":"no_quorum")"));
 
   for (const std::string& peer : WatchedCluster::others(node)) cluster_.signal(peer, SIGCONT);
   for (const std::string& each : replicas) EXPECT_TRUE(cluster_.is_ready(each)) << each;

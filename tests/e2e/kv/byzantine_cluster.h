@@ -49,6 +49,9 @@ class ByzantineCluster : public ProcessCluster {
   bool is_ready_now(const std::string& node) const {
     return http(metrics_.at(node), "GET", "/readyz").status == 200;
   }
+  std::string readiness(const std::string& node) const {
+    return http(metrics_.at(node), "GET", "/readyz").body;
+  }
   /// The value of a metric of the object; 0 if the node does not report it.
   double metric(const std::string& node, const std::string& name) const {
     const std::string text = http(metrics_.at(node), "GET", "/metrics").body;

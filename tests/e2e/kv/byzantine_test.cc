@@ -196,6 +196,17 @@ TEST(ByzantineStoreTest, WithoutAQuorumNoNodeIsReadyAndWritesAreNotApplied) {
   EXPECT_EQ(cluster.answer("GET key"), "1\n");
 }
 
+TEST(ByzantineStoreTest, WithoutAGatewayTheReplicasDoNotBlameTheirQuorum) {
+  ByzantineCluster cluster{pbft};
+  for (const char* node : {"r1", "r2", "r3", "r4"}) cluster.start(node);
+  const std::string expected =
+      "object kv: no progress: this replica has executed no recent call of a client\n";
+  EXPECT_TRUE(eventually([&] { return cluster.readiness("r1") == expected; }))
+      << cluster.readiness("r1");
+  EXPECT_THAT(run_parley("status " + cluster.path("kv.toml")).output,
+              HasSubstr("\nremedy for no_progress: "));
+}
+
 TEST(ByzantineStoreTest, AStateLargerThanAFrameIsExportedImportedAndFetchedByAnEmptyReplica) {
   ByzantineCluster cluster{pbft + ", INTERVAL = 8"};
   cluster.start_all();

@@ -3,7 +3,7 @@
 
 #include <gtest/gtest.h>
 
-#include "apps/host/health/heartbeat.h"
+#include "apps/control/health/heartbeat.h"
 
 namespace parley::dashboard::report_message_test {
 namespace {

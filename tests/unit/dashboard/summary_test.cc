@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "apps/control/health/condition.h"
 #include "apps/host/dashboard/report_exchange.h"
 #include "apps/host/dashboard/status_json.h"
 
@@ -37,6 +38,20 @@ TEST(SummaryTest, AnOldReportMakesNoLeaderAndNoQuorum) {
   EXPECT_EQ(status.summary,
             "0 of 2 nodes are ready. No answer from r1. Not ready: r2. No node that answers can "
             "serve kv.");
+}
+
+TEST(SummaryTest, APeerNamesItsConditionButNeitherItsEffectNorItsRemedy) {
+  NodeStatus peer = node("r2", NodeState::Unready, {});
+  peer.report->conditions = {{"recovering", "unavailable", "r1", "kv", "text", "Delete the data."},
+                             {"not_served"},
+                             {"of_a_later_release"}};
+  const ClusterStatus status = summarized({node("r1", NodeState::Ready), peer});
+  EXPECT_EQ(status.health, ClusterHealth::Degraded);
+  ASSERT_EQ(status.conditions.size(), 2u);
+  EXPECT_EQ(status.conditions[0].name, "node_unready");
+  EXPECT_EQ(status.conditions[1].node, "r2");
+  EXPECT_EQ(status.conditions[1].effect, "unready");
+  EXPECT_EQ(status.conditions[1].remedy, rule_of(ConditionKind::Recovering).remedy);
 }
 
 TEST(SummaryTest, TheLeaderOfTheLatestTermGivesTheLag) {

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/host/health/instance_health.h"
+#include "apps/control/health/instance_health.h"
 
 #include <gtest/gtest.h>
 

@@ -56,6 +56,7 @@ function outdated(status) {
     summary: `${status.observer}, which serves this page, last answered ${duration(age / 1000)} ` +
       'ago. The state of the cluster is unknown here; try the dashboard of another node.',
     warnings: [],
+    conditions: [],
     nodes: status.nodes.map((node) => ({
       ...node, reason, age_ms: node.age_ms + age,
       state: node.report === null ? 'unreachable' : 'stale',
@@ -85,8 +86,10 @@ function draw() {
   byId('content').hidden = false;
   show('deployment', status.deployment);
   show('observer', `as seen by ${status.observer}`);
+  const remedies = new Map(status.conditions.map((each) => [each.name, each.remedy]));
   show('health', banner(tone, title, status.summary),
-    ...status.warnings.map((warning) => banner('warn', 'Warning', warning)));
+    ...status.warnings.map((warning) => banner('warn', 'Warning', warning)),
+    ...[...remedies].map(([name, remedy]) => banner('plain', `Remedy for ${name}`, remedy)));
   show('nodes', nodesTable(status));
   show('instances', ...status.instances.map((instance) => instanceCard(status, instance)));
   byId('traffic').hidden = !servesClients(status);

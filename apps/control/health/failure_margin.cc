@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/host/node/failure_margin.h"
+#include "apps/control/health/failure_margin.h"
 
 #include <algorithm>
 
@@ -25,7 +25,7 @@ FailureMargin margin_of_members(const Tables& tables, PrincipalId self, const No
   const InstanceHealth* const watched = health.find(instance);
   const ObjectEntry* const object = tables.deployment.object(instance);
   if (watched == nullptr || object == nullptr) return {};
-  const SteadyClock::time_point now = SteadyClock::now();
+  const Duration now = health.now();
   const InstanceHealth::Verdict verdict = watched->verdict(now);
   const PrincipalSet& members =
       verdict.leader ? verdict.leader->members : watched->view().membership->members;
@@ -70,7 +70,7 @@ std::optional<FailureMargin> failure_margin(const Tables& tables, PrincipalId se
   if (object->is_byzantine()) {
     // Gateways ping only the replicas, so only a replica can tell which of them are running.
     PrincipalSet gateways = object->clients;
-    if (is_member) gateways &= health.probes().callers(SteadyClock::now()) | PrincipalSet{self};
+    if (is_member) gateways &= health.probes().callers(health.now()) | PrincipalSet{self};
     limit_margin(margin,
                  {.failures = std::max<std::size_t>(gateways.size(), 1) - 1,
                   .relies_on = is_member ? gateways : PrincipalSet{}},

@@ -7,42 +7,42 @@
 #include <map>
 #include <string>
 
-#include "apps/host/os/metrics.h"
-#include "apps/host/os/steady_clock.h"
-#include "core/kernel/node.h"
+#include "apps/control/health/condition.h"
+#include "apps/control/node_environment.h"
 
 namespace parley {
 
 /// Whether the object is new, and most running nodes do not have it yet. The node is ready without
 /// it, because a rollout that waits for each node would never finish.
 bool awaits_rollout(const Node& node, InstanceId object);
+/// 0 if the object has no id on this node.
+std::uint64_t history_id_on(const Node& node, InstanceId instance);
 
 class HistoryMonitor {
  public:
-  /// `node` outlives the monitor.
-  explicit HistoryMonitor(const Node& node) : node_(node) {}
+  /// `environment` outlives the monitor.
+  explicit HistoryMonitor(NodeEnvironment& environment) : environment_(environment) {}
 
   /// Logs what has changed.
   void poll();
   /// Whether peers with another history keep this node from serving the object.
   bool is_excluded(InstanceId instance) const;
-  /// Empty if the histories are no obstacle.
-  std::string unready_because(std::optional<InstanceId> only) const;
-  void add_metrics(MetricsText& out) const;
+  /// Adds the objects that their histories keep out of service.
+  void report(std::optional<InstanceId> only, Conditions& out) const;
 
  private:
   struct Logged {
     std::uint64_t id = 0;
     std::string obstacle{};
-    SteadyClock::time_point since{};
+    Duration since{};
     bool has_obstacle = false;
   };
 
   std::string obstacle_of(const InstanceRoute& route) const;
   std::string waiting_reason(const InstanceRoute& route) const;
-  std::string names(const PrincipalSet& nodes) const;
 
-  const Node& node_;
+  NodeEnvironment& environment_;
+  const Node& node_ = environment_.kernel();
   std::map<InstanceId, Logged> logged_;
   PrincipalSet logged_foreign_;
 };

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/host/health/heartbeat.h"
+#include "apps/control/health/heartbeat.h"
 
 #include <algorithm>
 #include <chrono>

@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "apps/host/node/node_health.h"
+#include "apps/control/health/node_health.h"
 
 namespace parley {
 

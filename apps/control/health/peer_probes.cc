@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/host/health/peer_probes.h"
+#include "apps/control/health/peer_probes.h"
 
 namespace parley {
 

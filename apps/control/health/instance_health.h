@@ -16,8 +16,7 @@
 #include <map>
 #include <optional>
 
-#include "apps/host/health/heartbeat.h"
-#include "apps/host/os/steady_clock.h"
+#include "apps/control/health/heartbeat.h"
 #include "core/api/membership.h"
 #include "core/api/replica_status.h"
 
@@ -28,7 +27,7 @@ inline constexpr Duration health_window = 2500ms;
 
 class InstanceHealth {
  public:
-  using Time = SteadyClock::time_point;
+  using Time = Duration;  ///< On the monotonic clock.
 
   /// The state of the instance on this node.
   struct View {

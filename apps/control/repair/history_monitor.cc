@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/host/node/history_monitor.h"
+#include "apps/control/repair/history_monitor.h"
 
-#include <fmt/format.h>
+#include <fmt/core.h>
 
-#include "apps/host/os/log.h"
-#include "apps/service/member_changer.h"
 #include "core/kernel/recovery/history_exchange.h"
 
 namespace parley {
@@ -16,13 +14,6 @@ constexpr Duration obstacle_log_delay = 1s;
 const histories::ObjectHistory* history_on(const Node& node, InstanceId instance) {
   const auto* exchange = histories::HistoryExchange::of(node);
   return exchange == nullptr ? nullptr : exchange->find(instance);
-}
-
-/// 0 if the object has no id on this node.
-std::uint64_t history_id_on(const Node& node, InstanceId instance) {
-  const histories::ObjectHistory* history = history_on(node, instance);
-  const bool has_id = history != nullptr && history->state().stage == histories::Stage::Identified;
-  return has_id ? history->state().id : 0;
 }
 
 PrincipalSet foreign_peers_of(const Node& node) {
@@ -37,12 +28,10 @@ bool awaits_rollout(const Node& node, InstanceId object) {
   return history != nullptr && history->awaits_rollout();
 }
 
-std::string HistoryMonitor::names(const PrincipalSet& nodes) const {
-  std::string list;
-  nodes.for_each([&](PrincipalId node) {
-    list += (list.empty() ? "" : ", ") + member_name(node_.tables(), node);
-  });
-  return list;
+std::uint64_t history_id_on(const Node& node, InstanceId instance) {
+  const histories::ObjectHistory* history = history_on(node, instance);
+  const bool has_id = history != nullptr && history->state().stage == histories::Stage::Identified;
+  return has_id ? history->state().id : 0;
 }
 
 bool HistoryMonitor::is_excluded(InstanceId instance) const {
@@ -73,7 +62,7 @@ std::string HistoryMonitor::waiting_reason(const InstanceRoute& route) const {
   return fmt::format(
       "this node has no data, and is waiting for peers to confirm that the cluster is new. It "
       "needs answers from {} of {} nodes, and has none from {}. Start them{}",
-      needed, founders.size(), names(silent),
+      needed, founders.size(), environment_.names(silent),
       founders == route.membership->members
           ? ""
           : ". If the cluster has never run, `parley run --force-founding` lets a majority of the "
@@ -88,7 +77,7 @@ std::string HistoryMonitor::obstacle_of(const InstanceRoute& route) const {
         "and does not serve. Stop the side that is wrong, save its data with `parley objects "
         "salvage`, and put the right directory back or replace the node; see "
         "docs/operating/histories.md",
-        route.name, names(foreign_peers_of(node_) & route.hosts));
+        route.name, environment_.names(foreign_peers_of(node_) & route.hosts));
   }
   const bool waits = history != nullptr && node_.suspension(route.id) == nullptr &&
                      history->state().stage == histories::Stage::Empty &&
@@ -96,29 +85,31 @@ std::string HistoryMonitor::obstacle_of(const InstanceRoute& route) const {
   return waits ? "object " + route.name + ": " + waiting_reason(route) : "";
 }
 
-std::string HistoryMonitor::unready_because(std::optional<InstanceId> only) const {
+void HistoryMonitor::report(std::optional<InstanceId> only, Conditions& out) const {
   for (const InstanceRoute& route : node_.tables().instances) {
     // If a successor serves without a history here, NodeHealth reports it.
     const bool is_spare = base_name(route.name) != route.name;
     if (only ? route.id != *only : is_spare || awaits_rollout(node_, route.id)) continue;
-    if (std::string obstacle = obstacle_of(route); !obstacle.empty()) return obstacle;
+    if (std::string obstacle = obstacle_of(route); !obstacle.empty()) {
+      out.push_back({is_excluded(route.id) ? ConditionKind::HistoryConflict : ConditionKind::NoData,
+                     route.name, std::move(obstacle)});
+    }
   }
-  return {};
 }
 
 void HistoryMonitor::poll() {
-  const std::string self = member_name(node_.tables(), node_.self());
   const PrincipalSet foreign = foreign_peers_of(node_);
   (foreign - std::exchange(logged_foreign_, foreign)).for_each([&](PrincipalId peer) {
-    log_warning(self, member_name(node_.tables(), peer) +
-                          " holds data of another history, so this node exchanges nothing with it");
+    environment_.log(LogLevel::Warning,
+                     environment_.name(peer) +
+                         " holds data of another history, so this node exchanges nothing with it");
   });
-  const auto now = SteadyClock::now();
+  const Duration now = environment_.now();
   for (const InstanceRoute& route : node_.tables().instances) {
     Logged& logged = logged_[route.id];
     if (const std::uint64_t id = history_id_on(node_, route.id);
         std::exchange(logged.id, id) != id && id != 0) {
-      log_info(self, fmt::format("object {}: history {:016x}", route.name, id));
+      environment_.log(LogLevel::Info, fmt::format("object {}: history {:016x}", route.name, id));
     }
     if (std::string obstacle = obstacle_of(route); obstacle != logged.obstacle) {
       logged = {.id = logged.id, .obstacle = std::move(obstacle), .since = now};
@@ -127,16 +118,7 @@ void HistoryMonitor::poll() {
         std::exchange(logged.has_obstacle, true)) {
       continue;
     }
-    is_excluded(route.id) ? log_error(self, logged.obstacle) : log_warning(self, logged.obstacle);
-  }
-}
-
-void HistoryMonitor::add_metrics(MetricsText& out) const {
-  for (const InstanceRoute& route : node_.tables().instances) {
-    if (const std::uint64_t id = history_id_on(node_, route.id); id != 0) {
-      out.gauge("parley_history_info", "The id of the object's history, as a label.",
-                {{"instance", route.name}, {"history", fmt::format("{:016x}", id)}}, 1);
-    }
+    environment_.log(is_excluded(route.id) ? LogLevel::Error : LogLevel::Warning, logged.obstacle);
   }
 }
 

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/host/node/leader_transfers.h"
+#include "apps/control/health/leader_transfers.h"
 
 #include <algorithm>
 
-#include "apps/host/os/log.h"
 #include "apps/service/member_changer.h"
 #include "apps/service/object_service.h"
 #include "apps/service/resp_settings.h"
@@ -12,6 +11,7 @@
 namespace parley {
 namespace {
 
+constexpr Duration spread_interval = 1s;
 constexpr Duration transfer_request_interval = 10ms;
 /// Until its peers know of the change, the node still redirects the calls that they forward.
 constexpr Duration redirection_time = 100ms;
@@ -26,17 +26,26 @@ bool masters_another_object(const Tables& tables, InstanceId object) {
 
 }  // namespace
 
+LeaderTransfers::LeaderTransfers(NodeEnvironment& environment, const NodeHealth& health)
+    : environment_(environment),
+      health_(health),
+      tick_(environment.driver().make_timer([this] { spread(); })) {}
+
+void LeaderTransfers::start() {
+  tick_->start_after(spread_interval);
+}
+
 PrincipalSet LeaderTransfers::working_peers(InstanceId object) const {
   PrincipalSet peers;
-  health_.find(object)->verdict(SteadyClock::now()).available.for_each([&](PrincipalId peer) {
-    if (peer != objects_.self() && links_.linked(peer)) peers.insert(peer);
+  health_.find(object)->verdict(environment_.now()).available.for_each([&](PrincipalId peer) {
+    if (peer != objects_.self() && environment_.is_linked(peer)) peers.insert(peer);
   });
   return peers;
 }
 
 LeaderSpreader::Placement LeaderTransfers::placement_of(InstanceId object) const {
   const InstanceHealth& health = *health_.find(object);
-  const InstanceHealth::Verdict verdict = health.verdict(SteadyClock::now());
+  const InstanceHealth::Verdict verdict = health.verdict(environment_.now());
   LeaderSpreader::Placement placement{object, health.view().membership->members};
   if (!verdict.is_leader) {
     placement.leader = health.view().replica->follows;
@@ -51,6 +60,7 @@ LeaderSpreader::Placement LeaderTransfers::placement_of(InstanceId object) const
 }
 
 void LeaderTransfers::spread() {
+  tick_->start_after(spread_interval);
   const Tables& tables = objects_.tables();
   if (!tables.deployment.spread_leaders) return;
   std::vector<LeaderSpreader::Placement> placements;
@@ -66,9 +76,10 @@ void LeaderTransfers::spread() {
   }
   const auto move = spreader_.next_move(objects_.driver().now(), placements);
   if (!move) return;
-  log_info(member_name(tables, objects_.self()),
-           "object " + tables.instance(move->object)->name + ": transferring the leadership to " +
-               member_name(tables, move->to) + ", which leads fewer objects");
+  environment_.log(LogLevel::Info, "object " + tables.instance(move->object)->name +
+                                       ": transferring the leadership to " +
+                                       member_name(tables, move->to) +
+                                       ", which leads fewer objects");
   pursue_transfer(objects_.driver(), move->object, {PrincipalSet{move->to}});
 }
 

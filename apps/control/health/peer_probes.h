@@ -7,13 +7,13 @@
 #include <map>
 #include <optional>
 
-#include "apps/host/health/instance_health.h"
+#include "apps/control/health/instance_health.h"
 
 namespace parley {
 
 class PeerProbes {
  public:
-  using Time = SteadyClock::time_point;
+  using Time = InstanceHealth::Time;
 
   /// Forgets the peers that are no longer pinged.
   void on_pings_sent(Time now, const PrincipalSet& peers);
