@@ -51,11 +51,12 @@ Conditions NodeControl::conditions(std::optional<InstanceId> only) {
   health_.report(only, reported);
   Conditions causes;
   std::set<std::string> explained;
-  for (Condition& condition : reported) {
+  for (const Condition& condition : reported) {
     PARLEY_ASSERT(rule_of(condition.kind).effect == ConditionEffect::Unready);
     PARLEY_ASSERT(!condition.detail.empty());
-    if (condition.instance.empty() || explained.insert(condition.instance).second)
-      causes.push_back(std::move(condition));
+    if (explained.insert(condition.instance).second) causes.push_back(condition);
+    // The remaining conditions are consequences, whose remedies would mislead.
+    if (condition.instance.empty()) break;
   }
   return causes;
 }

@@ -17,8 +17,10 @@ std::span<const ConditionRule> condition_rules() {
        "If this lasts, stop the clients, copy every data directory and follow "
        "docs/operating/recovery.md. This node may hold the only copy of some writes."},
       {Kind::NoData, "no_data", Unready,
-       "Start the other nodes. If this node had data, check that its disk is mounted."},
-      {Kind::Suspended, "suspended", Unready, "Remove the stated cause, and restart the node."},
+       "If the cluster has run before, first check that every node's disk is mounted, and start "
+       "the nodes that have data. If it is new, start the other nodes."},
+      {Kind::Suspended, "suspended", Unready,
+       "Keep the node's directory, and follow the stated reason and the node's log."},
       {Kind::Unconfirmed, "unconfirmed", Unready,
        "Start the other members, or repair the network."},
       {Kind::Recovering, "recovering", Unready,
@@ -28,7 +30,8 @@ std::span<const ConditionRule> condition_rules() {
       {Kind::DiskStalled, "disk_stalled", Unready,
        "Check the disk, and move other load away from it."},
       {Kind::NoQuorum, "no_quorum", Unready,
-       "Start the missing members, or repair the network. Restarting the others does not help."},
+       "Start the members that are down, or repair the network. A member that runs states its own "
+       "reason."},
       {Kind::NoProgress, "no_progress", Unready,
        "If this lasts, check the members' disks, links and logs, and that a Byzantine backend has "
        "a running gateway."},
@@ -52,7 +55,7 @@ std::span<const ConditionRule> condition_rules() {
       {Kind::ReplicasDiffer, "replicas_differ", Degraded,
        "Keep every data directory, and follow docs/operating/comparison.md."},
       {Kind::Frozen, "frozen", Degraded,
-       "Restart its nodes with the new code, or run `parley objects unfreeze`."},
+       "Finish or undo the upgrade as docs/plugins/changing.md describes."},
       {Kind::CertificateExpired, "certificate_expired", Degraded,
        "Renew the certificate, and reload the node."},
       {Kind::QuotaFull, "quota_full", Degraded, "Delete keys, or raise [resp] memory_quota."},
@@ -60,7 +63,9 @@ std::span<const ConditionRule> condition_rules() {
        "Check the network, the firewalls and the keys of both nodes."},
       {Kind::MemberMissing, "member_missing", Degraded,
        "Start or replace the missing member before you stop another."},
-      {Kind::ChangeRunning, "change_running", Warning, "Wait, and keep every node running."},
+      {Kind::ChangeRunning, "change_unfinished", Warning,
+       "While the change runs, keep every node running. If it was abandoned, apply a corrected "
+       "file."},
       {Kind::FilesDiffer, "files_differ", Warning, "Give every host the current file, and reload."},
       {Kind::VersionsDiffer, "versions_differ", Warning, "Finish the upgrade, one node at a time."},
       {Kind::QuotaNear, "quota_near", Warning, "Delete keys, or raise [resp] memory_quota."},

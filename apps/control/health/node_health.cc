@@ -213,9 +213,11 @@ void NodeHealth::log_members(Watched& watched) {
 void NodeHealth::log_leader_and_quorum(Watched& watched, Time now) {
   const InstanceHealth::Verdict verdict = watched.health.verdict(now);
   if (verdict.has_quorum && (!watched.had_quorum || watched.outage)) {
-    environment_.log(
-        LogLevel::Info,
-        label_of(*watched.route) + (watched.had_quorum ? "quorum regained" : "quorum reached"));
+    environment_.log(LogLevel::Info,
+                     label_of(*watched.route) + (!watched.had_quorum ? "quorum reached"
+                                                 : watched.outage == ConditionKind::NoQuorum
+                                                     ? "quorum regained"
+                                                     : "progress resumed"));
     watched.had_quorum = true;
     watched.outage.reset();
   } else if (!verdict.has_quorum && watched.had_quorum &&

@@ -114,7 +114,8 @@ export interface ClusterStatus {
   health: 'unavailable' | 'degraded' | 'partial' | 'healthy' | 'stale';
   summary: string;
   warnings: string[];
-  conditions: Condition[];
+  /** Absent in releases up to 0.3.0. */
+  conditions?: Condition[];
   nodes_total: number;
   nodes: NodeStatus[];
   instances: InstanceStatus[];

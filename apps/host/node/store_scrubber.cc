@@ -74,7 +74,7 @@ void StoreScrubber::request_checkpoint(InstanceId instance) {
 }
 
 void StoreScrubber::run() {
-  for (std::uint64_t scheduled_rate = rate_; pause(ScrubSchedule::rest_min);) {
+  for (std::uint64_t scheduled_rate = 0; pause(ScrubSchedule::rest_min);) {
     const std::uint64_t rate = rate_;
     const bool has_new_rate = std::exchange(scheduled_rate, rate) != rate;
     for (Watched& watched : stores_) {

@@ -16,8 +16,8 @@ namespace parley::e2e::tls_cluster_test {
 namespace {
 
 namespace fs = std::filesystem;
-using testing::HasSubstr;
-using testing::Not;
+using ::testing::HasSubstr;
+using ::testing::Not;
 
 const std::vector<std::string> nodes{"r1", "r2", "r3"};
 
@@ -33,7 +33,7 @@ void edit_file(const fs::path& path, const std::string& pattern, const std::stri
   std::ofstream{path} << after;
 }
 
-class TlsClusterTest : public testing::Test, public ProcessCluster {
+class TlsClusterTest : public ::testing::Test, public ProcessCluster {
  protected:
   struct Addresses {
     std::string advertised = free_address();
@@ -155,7 +155,7 @@ TEST_F(TlsClusterTest, ANodeOfAnotherCaIsRefusedWithALogLineAndAMetric) {
            std::string::npos;
   }));
   const std::string metrics = http(addresses_["r1"].metrics, "GET", "/metrics").body;
-  EXPECT_THAT(metrics, testing::ContainsRegex("refused_total.reason=\"certificate\". [1-9]"));
+  EXPECT_THAT(metrics, ::testing::ContainsRegex("refused_total.reason=\"certificate\". [1-9]"));
   EXPECT_THAT(metrics, HasSubstr("\nparley_links_up 0"));
   EXPECT_THAT(metrics, HasSubstr("\nparley_link_certificate_expiry_timestamp_seconds "));
 }

@@ -14,7 +14,7 @@ namespace parley::tls_links_test {
 namespace {
 
 using host_test::run_until;
-using testing::HasSubstr;
+using ::testing::HasSubstr;
 
 constexpr PrincipalId a{0};
 constexpr PrincipalId b{1};
@@ -154,7 +154,7 @@ TEST(MutualTlsTest, ALongLivedChannelUpdatesItsKeyAndLosesNothing) {
   EXPECT_EQ(pair.server.receive(view_of(pair.client.output()), room), count);
 }
 
-class TlsLinksTest : public testing::Test {
+class TlsLinksTest : public ::testing::Test {
  protected:
   TlsLinksTest() { cluster_.give_addresses(); }
 

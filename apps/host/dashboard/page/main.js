@@ -86,7 +86,7 @@ function draw() {
   byId('content').hidden = false;
   show('deployment', status.deployment);
   show('observer', `as seen by ${status.observer}`);
-  const remedies = new Map(status.conditions.map((each) => [each.name, each.remedy]));
+  const remedies = new Map((status.conditions ?? []).map((each) => [each.name, each.remedy]));
   show('health', banner(tone, title, status.summary),
     ...status.warnings.map((warning) => banner('warn', 'Warning', warning)),
     ...[...remedies].map(([name, remedy]) => banner('plain', `Remedy for ${name}`, remedy)));

@@ -13,7 +13,7 @@ namespace parley::http_listener_test {
 namespace {
 
 /// One client connection to a listener that echoes each request's body.
-class HttpListenerTest : public testing::Test {
+class HttpListenerTest : public ::testing::Test {
  protected:
   void SetUp() override {
     ASSERT_TRUE(listener_.listen("127.0.0.1:0").ok());
