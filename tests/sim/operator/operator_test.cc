@@ -8,7 +8,6 @@
 
 #include "apps/parley/campaign/plan_toml.h"
 #include "tests/fixtures/simulated_deployment.h"
-#include "tests/support/repetitions.h"
 
 namespace parley::operator_test {
 namespace {
@@ -25,7 +24,7 @@ TEST(OperatorTest, NoWriteIsLostAndTheStatesEndEqual) {
        {"operator/multi_paxos_1", "operator/multi_paxos_3", "operator/chain_1", "operator/chain_3",
         "kv_primary_backup", "kv_vertical_paxos", "operator/caspaxos_3"}) {
     const SimulatedDeployment lab{name + ".toml", {}, {.ideal = true}};
-    for (std::uint64_t seed = 1; seed <= repetitions(8); ++seed) {
+    for (std::uint64_t seed = 1; seed <= 8; ++seed) {
       const RunReport run = lab.simulator->run(operator_plan(), seed);
       EXPECT_FALSE(run.violation) << name << ", seed " << seed << ": " << run.violation->message;
       report.add(run);

@@ -3,6 +3,7 @@
 // Sources that are made to hurt. Each is compiled in well under a second; one that took the time
 // that its size suggests would run into the test's time limit.
 #include "apps/lang/properties/format.h"
+#include "tests/support/repetitions.h"
 #include "tests/unit/lang/properties/sources.h"
 
 namespace parley::properties {
@@ -71,13 +72,13 @@ TEST(PropertiesLimitsTest, ManyOfAnythingIsNoTrouble) {
                             " } }";
   EXPECT_EQ(codes_of(chain), Codes{});
   const std::string sum = "local.N max= A0" + repeated("+A0", 900) + ";";
-  EXPECT_EQ(codes_of(rules(repeated(sum, 80))), Codes{});
+  EXPECT_EQ(codes_of(rules(repeated(sum, repetitions(80)))), Codes{});
   EXPECT_EQ(codes_of(rules(numbered("local.N max= unknown#;", 900))), Codes{"P0113"});
   EXPECT_EQ(codes_of(rules("") + repeated("}", 200'000)), Codes{"P0101"});
   EXPECT_EQ(codes_of("protocol P { " + numbered("interface { f#(); }", 240) +
                      " bindings { on initialization: { " + numbered("g#();", 20'000) + " } } }"),
             Codes{"P0118"});
-  const std::string choices = repeated("if (Ok(m)) S += m; else T += m;", 7'000);
+  const std::string choices = repeated("if (Ok(m)) S += m; else T += m;", repetitions(7'000));
   EXPECT_EQ(codes_of("protocol P { interface { callback In(int m); bool Ok(int m); } properties { "
                      "intset S, T; }"
                      " bindings { on In(m): { " +
