@@ -12,17 +12,18 @@ constexpr ConditionRule rules_by_kind[] = {
     {ConditionKind::StoreWaiting, "store_waiting", ConditionEffect::Unready,
      "Free disk space or raise the limit on open files. Keep the store's files."},
     {ConditionKind::HistoryConflict, "history_conflict", ConditionEffect::Unready,
-     "If this lasts, stop the clients, copy every data directory and follow "
-     "docs/operating/recovery.md. This node may hold the only copy of some writes."},
+     "This node may hold the only copy of some writes, so do not replace it. If this lasts, stop "
+     "the clients, copy every data directory and follow the node's log."},
     {ConditionKind::NoData, "no_data", ConditionEffect::Unready,
-     "If the cluster has run before, first check that every node's disk is mounted, and start "
-     "the nodes that have data. If it is new, start the other nodes."},
+     "If the cluster has run before, first check that every node's disk is mounted, and start the "
+     "nodes that have data. If it is new, follow the stated reason."},
     {ConditionKind::Suspended, "suspended", ConditionEffect::Unready,
      "Keep the node's directory, and follow the stated reason and the node's log."},
     {ConditionKind::Unconfirmed, "unconfirmed", ConditionEffect::Unready,
      "Start the other members, or repair the network."},
     {ConditionKind::Recovering, "recovering", ConditionEffect::Unready,
-     "Start all members, and stop none until the node has recovered."},
+     "Start all members, and stop none until the node has recovered. If a majority has lost its "
+     "data, recovery cannot finish; see docs/runbooks/backup-restore.md."},
     {ConditionKind::DataLost, "data_lost", ConditionEffect::Unready,
      "Keep the node's directory, and follow the steps in its log."},
     {ConditionKind::DiskStalled, "disk_stalled", ConditionEffect::Unready,
@@ -62,8 +63,9 @@ constexpr ConditionRule rules_by_kind[] = {
     {ConditionKind::LinkCut, "link_cut", ConditionEffect::Degraded,
      "Check the network, the firewalls and the keys of both nodes."},
     {ConditionKind::MemberMissing, "member_missing", ConditionEffect::Degraded,
-     "Start or replace the missing member before you stop another."},
-    {ConditionKind::ChangeRunning, "change_unfinished", ConditionEffect::Warning,
+     "Bring the missing member back before you stop another. If it runs, follow its own reason. "
+     "Replace it only if its disk is lost."},
+    {ConditionKind::ChangeUnfinished, "change_unfinished", ConditionEffect::Warning,
      "While the change runs, keep every node running. If it was abandoned, apply a corrected "
      "file."},
     {ConditionKind::FilesDiffer, "files_differ", ConditionEffect::Warning,

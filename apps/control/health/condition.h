@@ -39,7 +39,7 @@ enum class ConditionKind : std::uint8_t {
   QuotaFull,
   LinkCut,
   MemberMissing,
-  ChangeRunning,
+  ChangeUnfinished,
   FilesDiffer,
   VersionsDiffer,
   QuotaNear,

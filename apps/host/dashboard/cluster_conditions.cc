@@ -65,7 +65,7 @@ void add_warnings(const ClusterStatus& status, Conditions& out) {
     if (latest == nullptr || node.report->revision > latest->revision) latest = &*node.report;
   }
   if (latest != nullptr && !latest->change.empty()) {
-    out.push_back({ConditionKind::ChangeRunning, "",
+    out.push_back({ConditionKind::ChangeUnfinished, "",
                    "Revision " + std::to_string(latest->revision) + ' ' + latest->change + '.'});
   }
   if (hashes.size() > 1)

@@ -204,6 +204,7 @@ void assess_health(ClusterStatus& status) {
          (ready == 1 ? " is ready." : " are ready.");
   status.warnings.clear();
   status.conditions.clear();
+  add_reported_conditions(status);  // The causes come before their consequences.
   ConditionEffect worst = ConditionEffect::Warning;
   for (const Condition& condition : cluster_conditions(status)) {
     const ConditionEffect effect = rule_of(condition.kind).effect;
@@ -215,7 +216,6 @@ void assess_health(ClusterStatus& status) {
       text += ' ' + condition.detail;
     }
   }
-  add_reported_conditions(status);
   const std::size_t unchecked = unchecked_nodes(status);
   text += tolerance_sentence(status);
   if (unchecked > 0) text += " Not checked: " + quantity(unchecked, "other node") + ".";

@@ -48,10 +48,10 @@ TEST(SummaryTest, APeerNamesItsConditionButNeitherItsEffectNorItsRemedy) {
   const ClusterStatus status = summarized({node("r1", NodeState::Ready), peer});
   EXPECT_EQ(status.health, ClusterHealth::Degraded);
   ASSERT_EQ(status.conditions.size(), 2u);
-  EXPECT_EQ(status.conditions[0].name, "node_unready");
-  EXPECT_EQ(status.conditions[1].node, "r2");
-  EXPECT_EQ(status.conditions[1].effect, "unready");
-  EXPECT_EQ(status.conditions[1].remedy, rule_of(ConditionKind::Recovering).remedy);
+  EXPECT_EQ(status.conditions[1].name, "node_unready");
+  EXPECT_EQ(status.conditions[0].node, "r2");
+  EXPECT_EQ(status.conditions[0].effect, "unready");
+  EXPECT_EQ(status.conditions[0].remedy, rule_of(ConditionKind::Recovering).remedy);
 }
 
 TEST(SummaryTest, TheLeaderOfTheLatestTermGivesTheLag) {
