@@ -25,6 +25,54 @@ groups:
       - record: job:parley_decided_position:max
         expr: max by (job, deployment, namespace, service, exported_instance) (parley_decided_position)
 
+  # Each condition that holds, with its remedy as a label. tests/e2e/monitor/conditions.py checks the
+  # names and remedies in this file against apps/control/health/condition.cc.
+  - name: parley_node_conditions
+    rules:
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="not_running"}', labels: { remedy: "Wait until the node has started, or start it again." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="store_waiting"}', labels: { remedy: "Free disk space or raise the limit on open files. Keep the store's files." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="history_conflict"}', labels: { remedy: "This node may hold the only copy of some writes, so do not replace it. If this lasts, stop the clients, copy every data directory and follow the node's log." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="no_data"}', labels: { remedy: "If the cluster has run before, first check that every node's disk is mounted, and start the nodes that have data. If it is new, follow the stated reason." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="suspended"}', labels: { remedy: "Keep the node's directory, and follow the stated reason and the node's log." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="unconfirmed"}', labels: { remedy: "Start the other members, or repair the network." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="recovering"}', labels: { remedy: "Start all members, and stop none until the node has recovered. If a majority has lost its data, recovery cannot finish; see docs/runbooks/backup-restore.md." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="data_lost"}', labels: { remedy: "Keep the node's directory, and follow the steps in its log." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="disk_stalled"}', labels: { remedy: "Check the disk, and move other load away from it." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="no_quorum"}', labels: { remedy: "Start the members that are down, or repair the network. A member that runs states its own reason." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="no_progress"}', labels: { remedy: "If this lasts, check the members' disks, links and logs, and that a Byzantine backend has a running gateway." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="far_behind"}', labels: { remedy: "Unless the lag falls, repair the node's disk or link, or write less." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="outside_hierarchy"}', labels: { remedy: "Check that the Oracle has a quorum and that this node reaches it; see docs/operating/hierarchy-faults.md." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="store_damaged"}', labels: { remedy: "The node's log says what the repair waits for. Export the data before any restart." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="revision_refused"}', labels: { remedy: "Give the node what its log asks for, or cancel the change." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="disk_full"}', labels: { remedy: "Enlarge the disk, or delete keys or other programs' files. Keep the store's files." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="replicas_differ"}', labels: { remedy: "Keep every data directory, and follow docs/operating/comparison.md." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="entries_conflict"}', labels: { remedy: "Stop the clients, copy every data directory, and follow \"Conflicting histories\" in docs/operating/recovery.md." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="frozen"}', labels: { remedy: "Finish or undo the upgrade as docs/plugins/changing.md describes." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition=~"certificate_expired|certificate_expiring"}', labels: { remedy: "Renew the certificate, and reload the node." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition=~"quota_full|quota_near"}', labels: { remedy: "Delete keys, or raise [resp] memory_quota." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="member_missing"}', labels: { remedy: "Bring the missing member back before you stop another. If it runs, follow its own reason. Replace it only if its disk is lost. If a change was abandoned, apply the file again." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="change_unfinished"}', labels: { remedy: "While the change runs, keep every node running. If it was abandoned, apply a corrected file." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="snapshots_differ"}', labels: { remedy: "Check that the plugin is deterministic; see docs/operating/comparison.md." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="backup_late"}', labels: { remedy: "Check the backup's disk and the node's log." } }
+      # No node exports these conditions.
+      - record: instance:parley_condition:remedy
+        expr: 1 - (up{job="parley"} == 0)
+        labels: { condition: "node_silent", effect: degraded, remedy: "Start the node or repair the network. If it is lost for good, follow docs/runbooks/replace-node.md." }
+      - record: instance:parley_condition:remedy
+        expr: 1 - (parley_ready == 0) unless on (job, deployment, namespace, service, instance) parley_condition{effect="unready"}
+        labels: { condition: "node_unready", effect: degraded, remedy: "Read the node's reason and its log." }
+      - record: instance:parley_condition:remedy
+        expr: max by (job, deployment, namespace, service, instance) (ALERTS{alertname="ParleyLinkCut"})
+        labels: { condition: "link_cut", effect: degraded, remedy: "Check the network, the firewalls and the keys of both nodes." }
+      - record: instance:parley_condition:remedy
+        expr: max by (job, deployment, namespace, service) (ALERTS{alertname="ParleyConfigurationDiffers"})
+        labels: { condition: "files_differ", effect: warning, remedy: "Give every host the current file, and reload." }
+      - record: instance:parley_condition:remedy
+        expr: sgn(count by (job, deployment, namespace, service) (count by (job, deployment, namespace, service, version) (parley_build_info)) > 1)
+        labels: { condition: "versions_differ", effect: warning, remedy: "Finish the upgrade, one node at a time." }
+
+  # An alert on parley_condition also reads older metrics after `or`, because nodes of 0.3.0 export
+  # no conditions. Both sides must have the same labels, or the alert fires twice.
   - name: parley_node_alerts
     rules:
       - alert: ParleyNodeDown
@@ -33,64 +81,80 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} is not responding"
-          description: "Objects stay available while a majority of their members is running. Restart the node; it recovers its durable state."
+          description: "Objects stay available while a majority of their members is running. Start the node or repair the network. If it is lost for good, follow docs/runbooks/replace-node.md."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleynodedown"
 
       - alert: ParleyNodeNotReady
-        expr: parley_ready == 0
+        expr: >-
+          max without (condition, effect, exported_instance) (parley_condition{effect="unready"})
+          or parley_ready == 0
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} is not ready"
-          description: "Its /readyz gives the reason."
+          description: &unready_remedies >-
+            Its /readyz gives the reason.
+            {{- range printf `max by (condition, remedy) (instance:parley_condition:remedy{effect="unready", job=%q, deployment=%q, namespace=%q, service=%q, instance=%q})`
+            $labels.job $labels.deployment $labels.namespace $labels.service $labels.instance | query | sortByLabel "condition" }}
+            {{ .Labels.condition }}: {{ .Labels.remedy }}{{ end }}
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleynodenotready"
 
       # A backend written in .mommie has a quorum and no leader until the first call.
       - alert: ParleyNoLeader
-        expr: parley_has_leader == 0 and parley_has_quorum == 0
+        expr: >-
+          max without (condition, effect) (parley_condition{condition=~"no_quorum|no_progress"}) and parley_has_leader == 0
+          or parley_has_leader == 0 and parley_has_quorum == 0
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} knows no working leader of {{ $labels.exported_instance }}"
-          description: "Calls through this node fail. Its /readyz names the members that it cannot reach."
+          description: *unready_remedies
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleynoleader"
 
       - alert: ParleyNoQuorum
-        expr: parley_has_quorum == 0 unless parley_has_leader
+        expr: >-
+          max without (condition, effect) (parley_condition{condition=~"no_quorum|no_progress"}) unless parley_has_leader
+          or parley_has_quorum == 0 unless parley_has_leader
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} cannot reach a majority of {{ $labels.exported_instance }}"
-          description: "Calls through this node fail. Its /readyz names the members that it cannot reach."
+          description: *unready_remedies
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleynoquorum"
 
       - alert: ParleyObjectSuspended
-        expr: parley_suspended == 1
+        expr: >-
+          max without (condition, effect) (parley_condition{condition="suspended"})
+          or parley_suspended == 1
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has taken {{ $labels.exported_instance }} out of service"
-          description: "The node serves its other objects. Its /readyz gives the reason and the remedy."
+          description: "The node serves its other objects, and its /readyz states the reason. Keep the node's directory, and follow the stated reason and the node's log."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleyobjectsuspended"
 
       - alert: ParleyObjectFrozen
-        expr: parley_frozen == 1
+        expr: >-
+          max without (condition, effect) (parley_condition{condition="frozen"})
+          or parley_frozen == 1
         for: 15m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.exported_instance }} is still frozen on {{ $labels.instance }}"
-          description: "The object refuses writes. Finish its upgrade, or run parley objects unfreeze."
+          description: "The object refuses writes. Finish or undo the upgrade as docs/plugins/changing.md describes."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleyobjectfrozen"
 
+      # The second part also finds a member that is down, cut off or recovering, but was not removed.
       - alert: ParleyTooFewMembers
         expr: >-
-          max by (job, deployment, namespace, service, exported_instance) (parley_members_available)
+          max by (job, deployment, namespace, service, exported_instance) (parley_condition{condition="member_missing"})
+          or max by (job, deployment, namespace, service, exported_instance) (parley_members_available)
           < max by (job, deployment, namespace, service, exported_instance) (parley_members_expected)
         for: 2m
         labels: { severity: warning }
         annotations:
-          summary: "only {{ $value }} members of {{ $labels.exported_instance }} are available"
-          description: "A member is down, cut off or recovering, or its disk has stalled. Repair or replace it before another one fails."
+          summary: "{{ $labels.exported_instance }} has too few available members"
+          description: "Bring the missing member back before you stop another. If it runs, follow its own reason. Replace it only if its disk is lost. If a change was abandoned, apply the file again."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleytoofewmembers"
 
       - alert: ParleyFrequentElections
@@ -102,12 +166,14 @@ groups:
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleyfrequentelections"
 
       - alert: ParleyNodeRecovering
-        expr: parley_recovering == 1
+        expr: >-
+          max without (condition, effect) (parley_condition{condition="recovering"})
+          or parley_recovering == 1
         for: 30s
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} lost data of {{ $labels.exported_instance }} and is recovering"
-          description: "It does not vote until it has restored its log from a quorum of the other members. Start any of them that is down."
+          description: "It does not vote yet. Start all members, and stop none until the node has recovered. If a majority has lost its data, recovery cannot finish; see docs/runbooks/backup-restore.md."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleynoderecovering"
 
       - alert: ParleyStoreFault
@@ -118,13 +184,14 @@ groups:
           description: "Its log names the files. Check the disk, and whether the directory was restored from a backup."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleystorefault"
 
+      # The condition store_damaged does not name the store.
       - alert: ParleyStoreDamaged
         expr: parley_store_damaged == 1
         for: 5m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has not repaired its damaged store {{ $labels.store }}"
-          description: "It serves from memory, and would lose data in a restart. Its log says what the repair waits for."
+          description: "It serves from memory. The node's log says what the repair waits for. Export the data before any restart."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleystoredamaged"
 
       - alert: ParleyStoreRepaired
@@ -136,19 +203,23 @@ groups:
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleystorerepaired"
 
       - alert: ParleyHistoryConflict
-        expr: parley_history_conflict == 1
+        expr: >-
+          max without (condition, effect) (parley_condition{condition="entries_conflict"})
+          or parley_history_conflict == 1
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} holds committed entries of {{ $labels.exported_instance }} that may contradict the cluster's"
-          description: "Acknowledged writes may be missing from the cluster. Keep this node's directory, and follow the runbook."
+          description: "Acknowledged writes may be missing from the cluster. Stop the clients, copy every data directory, and follow \"Conflicting histories\" in docs/operating/recovery.md."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleyhistoryconflict"
 
       - alert: ParleyReplicasDiffer
-        expr: parley_state_comparison{outcome="different"} == 1
+        expr: >-
+          label_replace(max without (condition, effect, exported_instance) (label_replace(parley_condition{condition="replicas_differ"}, "object", "$1", "exported_instance", "(.*)")), "outcome", "different", "", "")
+          or parley_state_comparison{outcome="different"} == 1
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has found that the replicas of {{ $labels.object }} hold different states"
-          description: "Clients may have read wrong results. Run parley status to see which replica differs."
+          description: "Clients may have read wrong results. Keep every data directory, and follow docs/operating/comparison.md."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleyreplicasdiffer"
 
       - alert: ParleyReplicaDiverged
@@ -169,28 +240,35 @@ groups:
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleyreplicasnotcompared"
 
       - alert: ParleySnapshotsDiffer
-        expr: parley_state_comparison{outcome="suspect"} == 1
+        expr: >-
+          label_replace(max without (condition, effect, exported_instance) (label_replace(
+          parley_condition{condition="snapshots_differ"} unless ignoring (condition, effect) parley_condition{condition="replicas_differ"}, "object", "$1", "exported_instance", "(.*)")), "outcome", "suspect", "", "")
+          or parley_state_comparison{outcome="suspect"} == 1
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} has found that the replicas of {{ $labels.object }} write different snapshots"
-          description: "Either the object's plugin is not deterministic, or its snapshots are not canonical."
+          description: "The states differ, or the snapshots are not canonical. Check that the plugin is deterministic; see docs/operating/comparison.md."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleysnapshotsdiffer"
 
       - alert: ParleyMemoryQuotaNear
-        expr: parley_kv_memory_used_bytes / (parley_kv_memory_quota_bytes > 0) > 0.9
+        expr: >-
+          max without (condition, effect, exported_instance) (label_replace(parley_condition{condition="quota_near"}, "object", "$1", "exported_instance", "(.*)"))
+          or parley_kv_memory_used_bytes / (parley_kv_memory_quota_bytes > 0) > 0.9
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "the store on {{ $labels.instance }} uses {{ $value | humanizePercentage }} of its memory quota"
-          description: "Past the quota, writes that grow the store are refused. Delete keys, or raise the quota."
+          summary: "the store on {{ $labels.instance }} uses over 90% of its memory quota"
+          description: "Past the quota, writes that grow the store are refused. Delete keys, or raise [resp] memory_quota."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleymemoryquotanear"
 
       - alert: ParleyMemoryQuotaExceeded
-        expr: increase(parley_kv_oom_total[10m]) > 0
+        expr: >-
+          max without (condition, effect, exported_instance) (parley_condition{condition="quota_full"})
+          or increase(parley_kv_oom_total[10m]) > 0
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} refuses writes with -OOM"
-          description: "Reads and deletes still work. Delete keys, or raise the quota."
+          description: "Reads and deletes still work. Delete keys, or raise [resp] memory_quota."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleymemoryquotaexceeded"
 
       # Without a quorum there are too few clocks to compare.
@@ -217,7 +295,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "the nodes of {{ $labels.job }} run {{ $value }} different deployments"
-          description: "Compare parley_config_hash_info, copy the same deployment file to all nodes, and reload or restart them one by one."
+          description: "Compare parley_config_hash_info. Give every host the current file, and reload."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleyconfigurationdiffers"
 
       - alert: ParleyReloadRefused
@@ -237,25 +315,28 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "parley apply has not finished its current step; steps left: {{ $value }}"
-          description: "Run parley apply again to see what it waits for, or cancel the change with --cancel."
+          description: "Run parley apply again to see what it waits for, or cancel the change with --cancel. While the change runs, keep every node running. If it was abandoned, apply a corrected file."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleyapplystuck"
 
       - alert: ParleyRevisionRefused
-        expr: parley_apply_refused == 1
+        expr: >-
+          max without (condition, effect) (parley_condition{condition="revision_refused"})
+          or parley_apply_refused == 1
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} cannot run the applied revision"
-          description: "Its log gives the reason, such as a missing plugin or key."
+          description: "Give the node what its log asks for, or cancel the change."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleyrevisionrefused"
 
+      # The conditions do not distinguish a Redis port's certificate from a link's.
       - alert: ParleyRedisCertificateExpiring
         expr: parley_resp_certificate_expiry_timestamp_seconds - time() < 21 * 24 * 3600
         for: 5m
         labels: { severity: warning }
         annotations:
           summary: "the certificate of the Redis port of {{ $labels.instance }} expires within 21 days, or has expired"
-          description: "Clients refuse an expired certificate. Renew it and reload the node."
+          description: "Clients refuse an expired certificate. Renew the certificate, and reload the node."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleyrediscertificateexpiring"
 
       - alert: ParleyCertificateExpiring
@@ -264,7 +345,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "a link certificate of {{ $labels.instance }} expires in {{ $value | humanizeDuration }}"
-          description: "After that, its peers refuse new connections. Renew the certificate and reload the node."
+          description: "After that, its peers refuse new connections. Renew the certificate, and reload the node."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleycertificateexpiring"
 
       - alert: ParleyCertificateExpired
@@ -272,7 +353,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "a link certificate of {{ $labels.instance }} has expired"
-          description: "Its peers refuse new connections. Renew the certificate and reload the node; do not restart it."
+          description: "Its peers refuse new connections. Renew the certificate, and reload the node. Do not restart it."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleycertificateexpired"
 
       # Nodes are scraped at different moments, so their positions must not be subtracted. Where no
@@ -312,13 +393,14 @@ groups:
           description: "Writes will be refused if the data grows. Free or enlarge the disk."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleydisklow"
 
+      # The condition disk_full holds on every replica, but this alert names the one without space.
       - alert: ParleyDiskFull
         expr: parley_disk_full == 1
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has no disk space for more data"
-          description: "All nodes refuse writes, and serve reads and deletes. Delete data, or free or enlarge the disk."
+          description: "All nodes refuse writes, and serve reads and deletes. Enlarge the disk, or delete keys or other programs' files. Keep the store's files."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleydiskfull"
 
       - alert: ParleyDiskSlow
@@ -356,7 +438,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} cannot reach {{ $labels.peer }}, which is running"
-          description: "The cluster may tolerate fewer failures. Check the network between the two nodes."
+          description: "The cluster may tolerate fewer failures. Check the network, the firewalls and the keys of both nodes."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleylinkcut"
 
       - alert: ParleyLinkFlaps
@@ -423,15 +505,17 @@ groups:
           description: "Two members of its entity cannot reach each other, or a member of a static hierarchy has failed. Run parley oracle map to list the members."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleyentitystuck"
 
+      # Every component is outside for a moment after its start.
       - alert: ParleyComponentOutside
         expr: >-
-          increase(parley_properties_not_admitted_total[15m]) > 0
+          max without (condition, effect) (parley_condition{condition="outside_hierarchy"} and parley_condition offset 1m)
+          or increase(parley_properties_not_admitted_total[15m]) > 0
           or increase(parley_properties_stranger_total[15m]) > 0
           or increase(parley_properties_lags_total[15m]) > 0
         labels: { severity: warning }
         annotations:
           summary: "the component of {{ $labels.exported_instance }} at {{ $labels.instance }} is not a full member"
-          description: "It runs different protocols, or is not catching up. Run parley oracle status and check its log to see which."
+          description: "It may run different protocols, or not be catching up. Check that the Oracle has a quorum and that this node reaches it; see docs/operating/hierarchy-faults.md."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleycomponentoutside"
 
       - alert: ParleyDescriptorsScarce
@@ -444,12 +528,27 @@ groups:
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleydescriptorsscarce"
 
       - alert: ParleyBackupStale
-        expr: parley_backup_age_seconds > parley_backup_interval_seconds + 300
+        expr: >-
+          max without (condition, effect, exported_instance) (label_replace(parley_condition{condition="backup_late"}, "object", "$1", "exported_instance", "(.*)"))
+          or parley_backup_age_seconds > parley_backup_interval_seconds + 300
         labels: { severity: warning }
         annotations:
-          summary: "the backup of {{ $labels.object }} at {{ $labels.instance }} is {{ $value | humanizeDuration }} old"
-          description: "Later writes cannot be restored from this node's files. Its log names the cause."
+          summary: "the backup of {{ $labels.object }} at {{ $labels.instance }} is overdue"
+          description: "Later writes cannot be restored from this node's files. Check the backup's disk and the node's log."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleybackupstale"
+
+      # Every condition that the alerts above do not cover.
+      - alert: ParleyConditionPersists
+        expr: >-
+          max by (job, deployment, namespace, service, exported_instance, condition, remedy) (instance:parley_condition:remedy{effect!="unready",
+          condition!~"node_silent|node_unready|store_damaged|revision_refused|disk_full|replicas_differ|entries_conflict|frozen",
+          condition!~"certificate_expired|quota_full|link_cut|member_missing|files_differ|quota_near|snapshots_differ|certificate_expiring|backup_late"})
+        for: 1h
+        labels: { severity: warning }
+        annotations:
+          summary: "the condition {{ $labels.condition }} has held for an hour"
+          description: "{{ $labels.remedy }}"
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleyconditionpersists"
 
       # The last part finds a deployment whose targets have vanished while another's remain.
       - alert: ParleyMetricsAbsent

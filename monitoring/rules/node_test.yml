@@ -52,7 +52,7 @@ tests:
           - exp_labels: { severity: critical, job: parley, instance: r1 }
             exp_annotations:
               summary: "r1 is not responding"
-              description: "Objects stay available while a majority of their members is running. Restart the node; it recovers its durable state."
+              description: "Objects stay available while a majority of their members is running. Start the node or repair the network. If it is lost for good, follow docs/runbooks/replace-node.md."
               runbook_url: "/user/runbooks/alerts.html#parleynodedown"
       - { eval_time: 2m, alertname: ParleyNodeNotReady, exp_alerts: [] }
       - eval_time: 4m
@@ -77,7 +77,7 @@ tests:
           - exp_labels: { severity: warning, job: parley }
             exp_annotations:
               summary: "the nodes of parley run 2 different deployments"
-              description: "Compare parley_config_hash_info, copy the same deployment file to all nodes, and reload or restart them one by one."
+              description: "Compare parley_config_hash_info. Give every host the current file, and reload."
               runbook_url: "/user/runbooks/alerts-links.html#parleyconfigurationdiffers"
 
   - name: the leader's figure decides whether a follower is behind, not the skew of the scrapes
@@ -152,7 +152,7 @@ tests:
           - exp_labels: { severity: critical, job: parley, instance: r2, store: journal }
             exp_annotations:
               summary: "r2 has not repaired its damaged store journal"
-              description: "It serves from memory, and would lose data in a restart. Its log says what the repair waits for."
+              description: "It serves from memory. The node's log says what the repair waits for. Export the data before any restart."
               runbook_url: "/user/runbooks/alerts.html#parleystoredamaged"
       - eval_time: 10m
         alertname: ParleyStoreRepaired
@@ -189,7 +189,7 @@ tests:
           - exp_labels: { severity: critical, job: parley, instance: r2 }
             exp_annotations:
               summary: "r2 has no disk space for more data"
-              description: "All nodes refuse writes, and serve reads and deletes. Delete data, or free or enlarge the disk."
+              description: "All nodes refuse writes, and serve reads and deletes. Enlarge the disk, or delete keys or other programs' files. Keep the store's files."
               runbook_url: "/user/runbooks/alerts.html#parleydiskfull"
 
   - name: certificates that expire in a year, in ten days, and after eight minutes
@@ -206,7 +206,7 @@ tests:
           - exp_labels: { severity: warning, job: parley, instance: r2 }
             exp_annotations:
               summary: "a link certificate of r2 expires in 10d 0h 0m 0s"
-              description: "After that, its peers refuse new connections. Renew the certificate and reload the node."
+              description: "After that, its peers refuse new connections. Renew the certificate, and reload the node."
               runbook_url: "/user/runbooks/alerts-links.html#parleycertificateexpiring"
       - eval_time: 10m
         alertname: ParleyCertificateExpired
@@ -214,7 +214,7 @@ tests:
           - exp_labels: { severity: critical, job: parley, instance: r3 }
             exp_annotations:
               summary: "a link certificate of r3 has expired"
-              description: "Its peers refuse new connections. Renew the certificate and reload the node; do not restart it."
+              description: "Its peers refuse new connections. Renew the certificate, and reload the node. Do not restart it."
               runbook_url: "/user/runbooks/alerts-links.html#parleycertificateexpired"
 
   - name: requests without an answer
@@ -388,7 +388,7 @@ tests:
           - exp_labels: { severity: warning, job: parley, instance: c2, exported_instance: phases }
             exp_annotations:
               summary: "the component of phases at c2 is not a full member"
-              description: "It runs different protocols, or is not catching up. Run parley oracle status and check its log to see which."
+              description: "It may run different protocols, or not be catching up. Check that the Oracle has a quorum and that this node reaches it; see docs/operating/hierarchy-faults.md."
               runbook_url: "/user/runbooks/alerts-links.html#parleycomponentoutside"
 
   - name: rounds that do not end

@@ -36,6 +36,7 @@ check_files() {
   promtool check config "$monitoring/prometheus.yml"
   promtool check rules "$monitoring"/rules/*[!t].yml
   promtool test rules "$monitoring"/rules/*_test.yml
+  python3 "$source_dir/tests/e2e/monitor/conditions.py"
 }
 
 # Effect: the metrics of one node are there, once all nodes of its deployment run and `prepare`
@@ -69,7 +70,9 @@ check_names() {
     "$monitoring/rules/node.yml" |
     grep -oE '(^|[^:a-z_])(parley|process)_[a-z_]+[a-z]' |
     grep -oE '(parley|process)_[a-z_]+' | sort -u); do
-    case $name in parley_node_records | parley_node_alerts) continue ;; esac
+    case $name in parley_node_records | parley_node_conditions | parley_node_alerts) continue ;; esac
+    # A healthy node has no condition. tests/e2e/health/readiness_test.cc checks this name.
+    if [[ $name == parley_condition ]]; then continue; fi
     grep -qE "^$name[ {]" "$scratch/metrics" || {
       echo "rules: expected metrics that a node exports, found $name" >&2
       missing=1

@@ -38,6 +38,7 @@ export interface InstanceView extends InstanceFigures {
   leads: boolean;
   relies_on: string[];
   upgrade: '' | 'freezing' | 'frozen';
+  has_conflict: boolean;
   leader: string;
 }
 

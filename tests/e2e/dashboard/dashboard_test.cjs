@@ -226,6 +226,7 @@ test('the Prometheus dashboards show an outage', async (context) => {
   cluster.signal('r3', 'SIGKILL');
   await shows(page, '.stat.warn', /Failures tolerated0/);
   await shows(page, '.stat.bad', /Nodes not ready1 of 3/);
+  await shows(page, '.table tr', /node_silent.*r3Start the node/);
   await shows(page, '.timeseries', /Free disk.*r2 [\d.,]+ .iBr3 –$/);
   const link = page.locator('.banner').filter({ hasText: 'r3 is not responding' }).locator('a');
   assert.equal(await link.getAttribute('href'), 'runbooks/alerts.html#parleynodedown');
