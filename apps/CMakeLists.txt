@@ -76,7 +76,8 @@ foreach(suite authenticator backend branches component contention disseminator o
               rehearsal topology)
   set_property(SOURCE lab/conformance/${suite}.cc PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
 endforeach()
-parley_optimize_folders("${PARLEY_LESS_OPTIMIZED}" lab/conformance lab/conformance/disk lab/matrix)
+parley_optimize_folders("${PARLEY_LESS_OPTIMIZED}" lab/conformance lab/conformance/disk lab/matrix
+  lab/apply lab/cluster lab/operations lab/run)
 
 # Files that the command carries as strings: the templates of `parley plugins new`, and what
 # `parley explain` prints.

@@ -83,8 +83,9 @@ parley_begin_test_program(simulation_tests JEMALLOC)
 set(simulation parley_simulation parley_fixtures)
 parley_add_test(sim/smoke ${simulation} parley_traces
   NEEDS ${plugins} backend_single_paxos_SmallerQuorum authenticator_interactive component_obliging)
-parley_add_test(sim/reload ${simulation} NEEDS ${plugins})
+parley_add_test(sim/reload ${simulation} NEEDS ${plugins} object_table)
 parley_add_test(sim/operator ${simulation} NEEDS ${plugins})
+parley_add_test(sim/node ${simulation} NEEDS ${plugins} object_table)
 parley_add_test(sim/redis ${simulation} NEEDS ${plugins})
 parley_add_test(sim/multicast ${simulation} PLUGINS program_carrier
   NEEDS program_carrier authenticator_ideal topology_token_ring object_oracle backend_multi_paxos

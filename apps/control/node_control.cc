@@ -3,6 +3,15 @@
 
 #include <set>
 
+#include "apps/control/backup/backup_monitor.h"
+#include "apps/control/code/object_codes.h"
+#include "apps/control/disk_control.h"
+#include "apps/control/repair/divergence_guard.h"
+#include "apps/control/repair/store_checks.h"
+#include "apps/control/revision/revision_control.h"
+#include "apps/control/revision/revision_file.h"
+#include "apps/control/start/greeter.h"
+#include "apps/control/status/condition_log.h"
 #include "core/base/assert.h"
 
 namespace parley {
@@ -12,16 +21,75 @@ constexpr Duration leadership_transfer_time_max = 2s;
 
 }  // namespace
 
-void NodeControl::start() {
-  PARLEY_ASSERT(!stop_began_);
+NodeControl::NodeControl(NodeEnvironment& environment)
+    : environment_(environment),
+      codes_(std::make_unique<ObjectCodes>(environment)),
+      health_(environment, *codes_,
+              [this](InstanceId instance) {
+                return revisions_ != nullptr && revisions_->reconciler().is_starting(instance);
+              }),
+      divergence_(std::make_unique<DivergenceGuard>(environment, health_)),
+      store_checks_(std::make_unique<StoreChecks>(environment)),
+      backups_(std::make_unique<BackupMonitor>(environment, health_)),
+      status_(std::make_unique<StatusReporter>(environment, *this)),
+      condition_log_(std::make_unique<ConditionLog>(environment, *status_)) {}
+
+NodeControl::~NodeControl() = default;
+
+Status NodeControl::prepare(Boot& boot) {
+  divergence_->prepare(boot);
+  environment_.greeter().set_extensions(codes_->announcement());
+  return codes_->open(boot);
+}
+
+void NodeControl::follow_kernel() {
+  codes_->start();
+  store_checks_->start();
+  if (disk_ == nullptr) return;
+  health_.follow_tables();
+  recovery_.start();
+}
+
+Status NodeControl::start() {
+  PARLEY_ASSERT(disk_ == nullptr && !stop_began_);
+  disk_ = std::make_unique<DiskControl>(environment_);
+  disk_->supervisor().start();
   recovery_.start();
   health_.start();
   transfers_.start();
+  divergence_->start();
+  backups_->start();
+  status_->start();
+  condition_log_->start();
+  if (environment_.revision_loader() == nullptr) return {};
+  Result<revision::RegistryState> stored = revision::read_revision_file(environment_.directory());
+  if (!stored) return stored.error();
+  revisions_ = std::make_unique<revision::RevisionControl>(environment_, health_.progress(),
+                                                           std::move(*stored));
+  return {};
 }
 
-void NodeControl::follow_tables() {
-  health_.follow_tables();
-  recovery_.start();
+Status NodeControl::prepare(const Reload& next) {
+  const Result<bool> has_new_code = codes_->follow_tables(next);
+  if (!has_new_code) return has_new_code.error();
+  environment_.greeter().set_extensions(codes_->announcement());
+  // Without a revision, only the handshake shows that a peer has added the same instances.
+  const bool has_grown =
+      next.tables->deployment.revision == 0 &&
+      next.tables->instances.size() > environment_.kernel().tables().instances.size();
+  if (has_grown || *has_new_code) environment_.greet_again();
+  return {};
+}
+
+void NodeControl::follow_service() {
+  PARLEY_ASSERT(disk_ != nullptr);
+  disk_->supervisor().follow_instances();
+  divergence_->follow_instances();
+}
+
+void NodeControl::on_frame(PrincipalId from, ByteView frame) {
+  if (revisions_ == nullptr || !revisions_->on_frame(from, frame))
+    health_.on_heartbeat(from, frame);
 }
 
 void NodeControl::begin_stop() {
@@ -29,6 +97,9 @@ void NodeControl::begin_stop() {
   stop_began_ = environment_.now();
   health_.stop();
   transfers_.stop();
+  divergence_->stop();
+  condition_log_->stop();
+  if (disk_ != nullptr) disk_->supervisor().stop();
 }
 
 bool NodeControl::leave() {
@@ -43,10 +114,8 @@ void NodeControl::finish_stop() {
 
 Conditions NodeControl::conditions(std::optional<InstanceId> only) {
   Conditions reported;
-  if (const char* const awaited = environment_.storage().awaited) {
-    reported.push_back(
-        {ConditionKind::StoreWaiting, "", std::string{"the store is waiting for "} + awaited});
-  }
+  if (std::string reason = environment_.storage().waiting_reason(); !reason.empty())
+    reported.push_back({ConditionKind::StoreWaiting, "", std::move(reason)});
   recovery_.report(only, reported);
   health_.report(only, reported);
   Conditions causes;

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Runs the parts that decide whether a node is ready, whether it may keep running after a loss of
-// data, and where its leaderships go. It is pure, so production and the simulator run the same
-// code. It only dispatches, and belongs to the node's thread.
+// Runs the parts that decide about the life of a node that has booted: its code, health, repairs,
+// disk, backups and revisions. apps/control/start decides what comes before. It is pure, so
+// production and the simulator run the same code. It only dispatches, and belongs to the node's
+// thread.
 #pragma once
 
 #include "apps/control/health/leader_transfers.h"
@@ -11,17 +12,35 @@
 
 namespace parley {
 
+class BackupMonitor;
+class ConditionLog;
+class DiskControl;
+class DivergenceGuard;
+class ObjectCodes;
+class StatusReporter;
+class StoreChecks;
+namespace revision {
+class RevisionControl;
+}  // namespace revision
+
 class NodeControl {
  public:
   /// `environment` outlives it.
-  explicit NodeControl(NodeEnvironment& environment) : environment_(environment) {}
+  explicit NodeControl(NodeEnvironment& environment);
+  ~NodeControl();
 
-  /// Precondition: the kernel has booted, and the service has started.
-  void start();
-  /// Takes in the instances that a reload has started or stopped.
-  void follow_tables();
+  /// Suspends what must stay out of service. It fails if the node must not boot.
+  Status prepare(Boot& boot);
+  /// After the kernel has taken the Boot or a Reload, and before the service does.
+  void follow_kernel();
+  /// Precondition: the service has started.
+  Status start();
+  /// The tables and the greeter have the reload, and the kernel is about to take it.
+  Status prepare(const Reload& next);
+  /// After the service has taken a reload.
+  void follow_service();
   /// Takes a frame for which is_heartbeat holds.
-  void on_frame(PrincipalId from, ByteView frame) { health_.on_heartbeat(from, frame); }
+  void on_frame(PrincipalId from, ByteView frame);
 
   /// The first step of a graceful stop. The node reports itself as unavailable from now on.
   void begin_stop();
@@ -39,12 +58,29 @@ class NodeControl {
   const NodeEnvironment& environment() const { return environment_; }
   NodeHealth& health() { return health_; }
   const RecoveryMonitor& recovery() const { return recovery_; }
+  bool is_running() const { return disk_ != nullptr && !stop_began_; }
+  ObjectCodes& codes() { return *codes_; }
+  DivergenceGuard& divergence() { return *divergence_; }
+  const StoreChecks& store_checks() const { return *store_checks_; }
+  BackupMonitor& backups() { return *backups_; }
+  const StatusReporter& status() const { return *status_; }
+  /// Both are null before the start. The second stays so if the node follows no revisions.
+  DiskControl* disk() { return disk_.get(); }
+  revision::RevisionControl* revisions() { return revisions_.get(); }
 
  private:
   NodeEnvironment& environment_;
+  std::unique_ptr<ObjectCodes> codes_;
   RecoveryMonitor recovery_{environment_};
-  NodeHealth health_{environment_};
+  NodeHealth health_;
   LeaderTransfers transfers_{environment_, health_};
+  std::unique_ptr<DivergenceGuard> divergence_;
+  std::unique_ptr<StoreChecks> store_checks_;
+  std::unique_ptr<BackupMonitor> backups_;
+  std::unique_ptr<StatusReporter> status_;
+  std::unique_ptr<ConditionLog> condition_log_;
+  std::unique_ptr<DiskControl> disk_;
+  std::unique_ptr<revision::RevisionControl> revisions_;
   std::optional<Duration> stop_began_;
 };
 

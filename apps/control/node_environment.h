@@ -7,15 +7,25 @@
 
 #include <string>
 
+#include "apps/control/control_log.h"
+#include "apps/control/file_path.h"
 #include "apps/service/service_driver.h"
 #include "core/kernel/frame.h"
 #include "core/kernel/node.h"
 
 namespace parley {
 
+class BackupQueue;
+class Greeter;
+class ManagedDisk;
 class ObjectService;
-
-enum class LogLevel : std::uint8_t { Info, Warning, Error };
+class StoreInspector;
+namespace dashboard {
+struct NodeReport;
+}  // namespace dashboard
+namespace revision {
+class RevisionLoader;
+}  // namespace revision
 
 struct StorageActivity {
   std::uint64_t syncs = 0;  ///< It changes whenever a sync completes.
@@ -23,14 +33,18 @@ struct StorageActivity {
   bool is_idle = true;  ///< All that the kernel has written is durable.
   bool has_failed = false;
   const char* awaited = nullptr;  ///< A resource that the store is waiting for, such as disk space.
+  bool is_durable = true;         ///< Some store is.
+
+  std::string waiting_reason() const {
+    return awaited == nullptr ? "" : std::string{"the store is waiting for "} + awaited;
+  }
 };
 
-class NodeEnvironment {
+class NodeEnvironment : public virtual ControlLog {
  public:
   /// Both outlive it.
   NodeEnvironment(const Node& kernel, ObjectService& service)
       : kernel_(kernel), service_(service) {}
-  virtual ~NodeEnvironment() = default;
 
   const Node& kernel() const { return kernel_; }
   ObjectService& service() const { return service_; }
@@ -42,6 +56,9 @@ class NodeEnvironment {
   std::string name(PrincipalId node) const;
   std::string names(const PrincipalSet& nodes) const;
 
+  virtual Greeter& greeter() = 0;
+  /// Repeats the hellos with all peers.
+  virtual void greet_again() = 0;
   virtual void dial(const PrincipalSet& peers) = 0;
   /// Whether a connection is open. It may still deliver nothing.
   virtual bool is_linked(PrincipalId peer) const = 0;
@@ -50,19 +67,25 @@ class NodeEnvironment {
   virtual void flush() = 0;
   /// Whether the peer's statements currently fail authentication.
   virtual bool rejects(PrincipalId peer, InstanceId instance) const = 0;
-  /// Why the peer's code for the instance is incompatible with this node's; null if it is not.
-  virtual const std::string* code_objection(PrincipalId peer, InstanceId instance) const = 0;
 
   virtual StorageActivity storage() const = 0;
-  /// The node's data directory, for messages.
-  virtual std::string directory() const = 0;
+  virtual FilePath directory() const = 0;
+  virtual ManagedDisk& disk() = 0;
+  virtual StoreInspector& store_inspector() = 0;
+  virtual BackupQueue& backup_queue() = 0;
+  /// Null if the node follows no revisions.
+  virtual revision::RevisionLoader* revision_loader() = 0;
+
+  /// Adds the expiry of certificates, and what the node's clients were told.
+  virtual void add_port_facts(dashboard::NodeReport& report) const = 0;
+  /// Counts as a fault of the object's build.
+  virtual void record_rejected_snapshot(InstanceId object) = 0;
   /// Whether the instance has emitted a note whose name ends like this since the node started.
   virtual bool has_noted(InstanceId instance, std::string_view ending) const = 0;
-  /// Whether the current revision is still starting the instance.
-  virtual bool is_starting(InstanceId instance) const = 0;
 
-  virtual void log(LogLevel level, const std::string& message) = 0;
-  /// Ends the node.
+  /// Stops the node gracefully and starts it again. False: only the node's owner can do that.
+  virtual bool restart() = 0;
+  /// Ends the node. If a step is running, none of its output is performed.
   virtual void shut_down(const Error& reason) = 0;
 
  private:

@@ -23,11 +23,25 @@ bool ByzantinePlan::lists(Behaviour behaviour) const {
   return behaviours && std::ranges::find(*behaviours, behaviour) != behaviours->end();
 }
 
+bool Plan::has(FaultClass fault) const {
+  return std::ranges::count(faults, fault, &FaultPlan::fault) > 0;
+}
+
+bool Plan::has_cluster_faults() const {
+  return std::ranges::any_of(faults, is_cluster_fault, &FaultPlan::fault);
+}
+
+const WorkloadPlan* Plan::redis_workload() const {
+  const auto found = std::ranges::find(workloads, Asking::Redis, &WorkloadPlan::asking);
+  return found == workloads.end() ? nullptr : &*found;
+}
+
 Plan default_plan() {
   Plan plan;
   for (std::size_t i = 0; i < fault_names.size(); ++i) {
     const auto fault = static_cast<FaultClass>(i);
-    if (fault != FaultClass::DriftBeyondBound) plan.faults.push_back({.fault = fault});
+    if (fault != FaultClass::DriftBeyondBound && !is_cluster_fault(fault))
+      plan.faults.push_back({.fault = fault});
   }
   plan.workloads.emplace_back();
   plan.varies_inputs = true;
@@ -48,7 +62,8 @@ Plan hierarchy_plan() {
 Plan drawn(const Plan& plan, std::uint64_t seed) {
   Plan run = plan;
   Prng asking{seed ^ 0x61736B};
-  const Asking either = asking.below(2) == 0 ? Asking::Submit : Asking::Call;
+  const Asking either =
+      asking.below(2) == 0 && !plan.has_cluster_faults() ? Asking::Submit : Asking::Call;
   for (WorkloadPlan& workload : run.workloads) {
     if (workload.asking == Asking::Either) workload.asking = either;
   }
@@ -62,7 +77,8 @@ Plan drawn(const Plan& plan, std::uint64_t seed) {
   constexpr std::uint64_t durations_count = 8;
   // Short storms as well as long ones: what matters may be over in a few ticks.
   run.hurt_ticks = std::max(1u, plan.hurt_ticks >> prng.below(durations_count));
-  if (plan.has_operator) run.hurt_ticks = plan.hurt_ticks;  // Its script takes seconds.
+  if (plan.has_operator || plan.has_cluster_faults())
+    run.hurt_ticks = plan.hurt_ticks;  // They take seconds.
   // A storage fault stops a node of most backends for the rest of the run. Nearly every run would
   // have one of the five classes, and hardly any would reach the bugs that need many restarts.
   constexpr std::uint64_t runs_per_storage_run = 4;

@@ -39,10 +39,19 @@ enum class FaultClass : std::uint8_t {
   BlackHole,
   LimitedBandwidth,
   WallClockJump,
+  PowerFailure,
+  FailingDisk,
+  DivergedReplica,
+  LongAbsence,
+  BeyondMinority,
+  WrongFile,
+  WrongDirectory,
+  RebuiltPlugin,
+  RestoreDrill,
 };
 
 /// In the order of FaultClass.
-inline constexpr std::array<std::string_view, 21> fault_names = {
+inline constexpr std::array<std::string_view, 30> fault_names = {
     "partition",
     "crash_restart",
     "pause",
@@ -64,10 +73,24 @@ inline constexpr std::array<std::string_view, 21> fault_names = {
     "black_hole",
     "limited_bandwidth",
     "wall_clock_jump",
+    "power_failure",
+    "failing_disk",
+    "diverged_replica",
+    "long_absence",
+    "beyond_minority",
+    "wrong_file",
+    "wrong_directory",
+    "rebuilt_plugin",
+    "restore_drill",
 };
 
 constexpr bool is_storage_fault(FaultClass fault) {
   return fault >= FaultClass::BitRot && fault <= FaultClass::Wiped;
+}
+
+/// Such a fault takes seconds, and only the code that manages a cluster can answer it.
+constexpr bool is_cluster_fault(FaultClass fault) {
+  return fault >= FaultClass::PowerFailure;
 }
 
 constexpr std::string_view name_of(FaultClass fault) {
@@ -173,11 +196,16 @@ struct Plan {
   ByzantinePlan byzantine{};
   /// An operator changes the cluster while the faults last (apps/lab/operations).
   bool has_operator = false;
+
+  bool has(FaultClass fault) const;
+  bool has_cluster_faults() const;
+  /// Null if there is none.
+  const WorkloadPlan* redis_workload() const;
 };
 
 /// For a deployment that comes without one: all classes that a correct protocol
 /// must withstand, as a swarm. Drift beyond the bound is left out: a lease may
-/// break under it.
+/// break under it. So are the cluster faults, for which its runs are too short.
 Plan default_plan();
 /// The same where the deployment has a topology: faults last until components are taken for dead,
 /// and some longer than a lease.

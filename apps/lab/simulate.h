@@ -16,10 +16,10 @@
 
 #include "apps/checkers/invariants.h"
 #include "apps/lab/check_tally.h"
+#include "apps/lab/cluster/cluster_tables.h"
 #include "apps/lab/plan.h"
 #include "apps/lab/world/invented_inputs.h"
 #include "apps/lab/world/keys.h"
-#include "apps/lab/world/rollout.h"
 #include "apps/service/service_driver.h"
 #include "core/base/result.h"
 #include "core/kernel/node.h"
@@ -58,8 +58,9 @@ struct SimulateOptions {
   std::vector<Deployment> reloads{};
   OperatorMutation operator_mutation = OperatorMutation::None;
   bool properties = true;  ///< Whether to check what .mommie programs declare.
-  /// What every run applies to the cluster (apps/lab/apply). It excludes `reloads`.
+  /// What every run applies to the cluster (apps/lab/apply).
   std::shared_ptr<const changes::ChangeFiles> changes{};
+  bool keeps_log = false;  ///< For RunReport::log.
 };
 
 /// Hears every step of the correct nodes of a run, for traces. `at` counts from the start of the
@@ -99,6 +100,7 @@ struct RunReport {
   /// Of each object that processes called: what they were told, as `parley verify
   /// history` reads it.
   std::map<std::string, std::string> histories;
+  std::vector<std::string> log;  ///< What the nodes logged, and what was done to them.
 
   void take_totals(const World& world);
 };
@@ -123,20 +125,37 @@ class Simulator {
   const SimulateOptions& options() const { return options_; }
   /// Names of all notes that the deployment's plugins and the kernel declare.
   const std::vector<std::string>& declared_notes() const { return declared_notes_; }
+  /// Those, and the coverage marks if the plan has an operator or cluster faults.
+  std::vector<std::string> declared_notes(const Plan& plan) const;
   /// Whether that fault can happen to the deployment at all.
   bool suffers(FaultClass fault) const {
     if (fault == FaultClass::CrashRestart) return !crashable_.empty();
     if (fault == FaultClass::WallClockJump) return has_clocks_;
-    if (is_storage_fault(fault)) return loses_data_;
+    if (fault == FaultClass::RestoreDrill) return tables_->deployment.backup != nullptr;
+    if (fault == FaultClass::RebuiltPlugin) return has_users_plugins();
+    if (is_storage_fault(fault) || fault == FaultClass::BeyondMinority ||
+        fault == FaultClass::WrongDirectory)
+      return !damageable_.empty();
     return fault != FaultClass::ChangeMembers || changes_members_;
   }
+  bool has_users_plugins() const;
   /// As `drawn`, and also draws the behaviours of Byzantine nodes.
   Plan plan_of_run(const Plan& plan, std::uint64_t seed) const;
   /// Faults, behaviours and Redis scenarios of the plan that no run has, and why.
   std::vector<std::string> left_out(const Plan& plan) const;
 
+  // What all runs share.
+  const ClusterTables::Sources& sources() const { return sources_; }
+  const changes::ChangeScript* script() const { return script_.get(); }
+  const PrincipalSet& crashable() const { return crashable_; }
+  const PrincipalSet& damageable() const { return damageable_; }
+  bool evidence_detects_damage() const { return evidence_detects_damage_; }
+  const InventedInputs& inputs() const { return inputs_; }
+  const CheckedPrograms& programs() const { return *programs_; }
+  const ByzantineTargets& targets() const { return *targets_; }
+  const std::vector<AdoTarget>& ado_targets() const { return *ado_targets_; }
+
  private:
-  friend class Run;
   Simulator(std::shared_ptr<const Tables> tables, SimulateOptions options,
             std::shared_ptr<const CheckedPrograms> programs);
   Status check(const WorkloadPlan& workload) const;
@@ -147,11 +166,11 @@ class Simulator {
   std::shared_ptr<const Tables> tables_;
   std::shared_ptr<const Tables> plain_tables_ = tables_;
   SimulateOptions options_;
-  std::vector<DeploymentVersion> versions_;  ///< The first has `tables_`.
+  ClusterTables::Sources sources_;  ///< Its first settings have `tables_`.
   std::vector<std::string> declared_notes_;
   PrincipalSet crashable_;
   bool changes_members_ = false;  ///< Some backend changes its own.
-  bool loses_data_ = false;       ///< Storage faults can be injected into some node.
+  PrincipalSet damageable_;       ///< Storage faults can be injected into these nodes.
   bool has_clocks_ = false;       ///< Some object uses the time of day.
   bool evidence_detects_damage_ = false;
   InventedInputs inputs_;

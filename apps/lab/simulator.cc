@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The part of the simulator that is independent of a seed: it resolves the deployment, validates
-// plans and adds up the reports of runs. simulate.cc has the run itself.
+// plans and adds up the reports of runs. apps/lab/run has the run itself.
 #include <algorithm>
 #include <utility>
 
@@ -13,12 +13,13 @@
 #include "apps/lab/conformance/default_config.h"
 #include "apps/lab/history/dialect.h"
 #include "apps/lab/redis/redis_workload.h"
+#include "apps/lab/run/run_setting.h"
+#include "apps/lab/run/storage_faults.h"
 #include "apps/lab/simulate.h"
 #include "apps/lab/steering/search.h"
 #include "apps/lab/world/member_changes.h"
 #include "apps/lab/world/program_checks.h"
 #include "apps/lab/world/simulated_hosts.h"
-#include "apps/lab/world/storage_faults.h"
 #include "apps/lab/world/workload.h"
 #include "apps/lang/dapp/notes.h"
 #include "apps/service/capabilities.h"
@@ -119,12 +120,14 @@ bool asked_both_ways(const Plan& plan, const Deployment& deployment) {
 
 Status check_operator(const Plan& plan, const Deployment& deployment,
                       const PrincipalSet& crashable) {
-  if (!plan.has_operator) return {};
-  const auto refuse = [](const std::string& why) {
-    return Error{ErrorCode::Configuration, "operator: expected " + why};
+  if (!plan.has_operator && !plan.has_cluster_faults()) return {};
+  const auto refuse = [&](const std::string& why) {
+    return Error{
+        ErrorCode::Configuration,
+        (plan.has_operator ? "operator: expected " : "faults of a whole cluster: expected ") + why};
   };
   if (deployment.objects.empty() ||
-      std::ranges::any_of(deployment.objects, &ObjectEntry::is_byzantine) ||
+      (plan.has_operator && std::ranges::any_of(deployment.objects, &ObjectEntry::is_byzantine)) ||
       plan.byzantine.is_active()) {
     return refuse("a deployment with an object, and no Byzantine backend or node");
   }
@@ -133,7 +136,7 @@ Status check_operator(const Plan& plan, const Deployment& deployment,
     return refuse(
         "nodes that can be restarted and cut off, found one without a durable store, or too many");
   }
-  if (std::ranges::count(plan.faults, FaultClass::ChangeMembers, &FaultPlan::fault) > 0) {
+  if (plan.has_operator && plan.has(FaultClass::ChangeMembers)) {
     return refuse("no fault 'change_members', because the operator changes the members");
   }
   return {};
@@ -148,7 +151,7 @@ Simulator::Simulator(std::shared_ptr<const Tables> tables, SimulateOptions optio
       declared_notes_(find_declared_notes(*tables_)),
       crashable_(find_crashable(*tables_)),
       changes_members_(MemberChanges::possible(*tables_)),
-      loses_data_(!StorageFaults::candidates(*tables_).empty()),
+      damageable_(StorageFaults::candidates(*tables_)),
       has_clocks_(SimulatedHosts::has_clocks(*tables_)),
       evidence_detects_damage_(all_detect_damage(*tables_)),
       inputs_(*tables_),
@@ -172,6 +175,11 @@ Result<std::shared_ptr<const Simulator>> Simulator::make(const Deployment& deplo
                                           .why_not = "disabled by --no-properties"});
     }
   }
+  // A handover ends the program of a backend.
+  std::erase_if(programs->programs, [&](const auto& program) {
+    return options.changes != nullptr &&
+           std::ranges::count(deployment.objects, program->instance(), &ObjectEntry::name) > 0;
+  });
   std::set<std::string> recorded;
   for (const auto& program : programs->programs) {
     if (options.invariants) recorded.insert(program->instance());
@@ -197,7 +205,7 @@ Result<std::shared_ptr<const Simulator>> Simulator::make(const Deployment& deplo
   }
   Result<std::vector<DeploymentVersion>> versions = make_versions(all);
   if (!versions) return versions.error();
-  simulator->versions_ = std::move(*versions);
+  simulator->sources_ = {.settings = std::move(*versions), .recorded = recorded};
   if (const Status prepared = simulator->prepare_changes(); !prepared) return prepared.error();
   return std::shared_ptr<const Simulator>{simulator};
 }
@@ -216,12 +224,15 @@ Status Simulator::prepare_changes() {
       return contents;
     };
   }
-  const auto script = changes::ChangeScript::make(files, tables_->deployment, tables_->hash);
+  const auto script = changes::ChangeScript::make(files, sources_);
   if (!script) return script.error();
   script_ = *script;
   const Tables& all = *script_->combined().tables;
   targets_ = std::make_shared<const ByzantineTargets>(all, options_.backend_sources);
+  sources_ = script_->sources();
   crashable_ = find_crashable(all);
+  damageable_ = StorageFaults::candidates(all);
+  evidence_detects_damage_ = false;
   declared_notes_ = find_declared_notes(all);
   std::ranges::move(changes::StepFaults::declared_notes(), std::back_inserter(declared_notes_));
   std::ranges::sort(declared_notes_);
@@ -273,10 +284,12 @@ Status Simulator::check(const Plan& plan) const {
   for (const WorkloadPlan& workload : plan.workloads) {
     if (Status fits = check(workload); !fits) return fits;
   }
-  if (plan.workloads.size() > 1 &&
-      std::ranges::count(plan.workloads, Asking::Redis, &WorkloadPlan::asking) > 0) {
-    return Error{ErrorCode::Configuration,
-                 "[[workload]] name: expected 'redis' to be the only workload of its plan"};
+  const auto redis_workloads =
+      std::ranges::count(plan.workloads, Asking::Redis, &WorkloadPlan::asking);
+  if (redis_workloads > 1 || (redis_workloads == 1 && has_submitters(*this, plan))) {
+    return Error{
+        ErrorCode::Configuration,
+        "[[workload]] name: expected 'redis' once, and only beside workloads of whole calls"};
   }
   if (asked_both_ways(plan, tables_->deployment)) {
     return Error{ErrorCode::Configuration,
@@ -286,13 +299,30 @@ Status Simulator::check(const Plan& plan) const {
   if (Status fits = check_operator(plan, tables_->deployment, crashable_); !fits) return fits;
   if (Status fits = script_ ? script_->check(plan, tables()) : Status{}; !fits) return fits;
   for (const std::string& note : plan.notes_expected) {
-    if (std::binary_search(declared_notes_.begin(), declared_notes_.end(), note)) continue;
+    if (std::ranges::count(declared_notes(plan), note) > 0) continue;
     return Error{ErrorCode::Configuration,
                  "[expect] note_reached: expected a note that the deployment's plugins declare, "
                  "found '" +
                      note + "'"};
   }
   return targets_->check(plan.byzantine);
+}
+
+std::vector<std::string> Simulator::declared_notes(const Plan& plan) const {
+  std::vector<std::string> names = declared_notes_;
+  if (!plan.has_operator && !plan.has_cluster_faults()) return names;
+  for (const std::string_view mark : coverage_mark_names)
+    names.push_back("node_" + std::string{mark});
+  for (const ConditionRule& rule : condition_rules())
+    names.push_back(std::string{"condition_"} + rule.name);
+  std::ranges::sort(names);
+  return names;
+}
+
+bool Simulator::has_users_plugins() const {
+  return std::ranges::any_of(tables_->deployment.objects, [&](const ObjectEntry& object) {
+    return has_users_plugin(object, *tables_->catalogue);
+  });
 }
 
 Plan Simulator::plan_of_run(const Plan& plan, std::uint64_t seed) const {
@@ -339,6 +369,10 @@ std::vector<std::string> Simulator::left_out(const Plan& plan) const {
   if (script_) std::ranges::move(script_->left_out(plan, tables()), std::back_inserter(reasons));
   if (script_ && plan.byzantine.is_active())
     reasons.emplace_back("steer: not combined with --apply");
+  if (plan.has(FaultClass::RebuiltPlugin) && !suffers(FaultClass::RebuiltPlugin))
+    reasons.emplace_back("rebuilt_plugin: no object's type is a C or C++ plugin of your own");
+  if (plan.has(FaultClass::RestoreDrill) && !suffers(FaultClass::RestoreDrill))
+    reasons.emplace_back("restore_drill: the deployment has no [backup] table");
   const Tables& all = script_ ? *script_->combined().tables : *tables_;
   const bool crashes =
       std::any_of(plan.faults.begin(), plan.faults.end(),

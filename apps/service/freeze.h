@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Freezes and unfreezes an object through its log. A frozen object answers reads and skips writes,
-// so that its code can be changed (apps/host/code/object_codes.h).
+// so that its code can be changed (apps/control/code/object_codes.h).
 #pragma once
 
 #include "apps/service/service_driver.h"

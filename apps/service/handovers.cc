@@ -116,7 +116,8 @@ void Handovers::add_run(const ObjectEntry& source, const ObjectEntry& successor)
       encodes_examples_alike(*tables.initial_state(source.instance), *tables.initial_state(id));
   ServiceDriver& driver = service_.driver();
   runs_.emplace(id, Run{source.instance, Mover{spec, driver.now()}, is_alike,
-                        driver.make_timer([this, id] { step(id); })});
+                        driver.make_timer([this, id] { step(id); }),
+                        std::make_unique<BackgroundJob>(service_.background())});
 }
 
 Handovers::Run* Handovers::run_of(InstanceId successor) {
@@ -193,9 +194,15 @@ void Handovers::call(InstanceId successor, const Mover::Request& request) {
     const std::optional<HandoverResult> result =
         value ? decode_handover_result(*value) : std::nullopt;
     run->is_calling = false;
-    run->timer->start_after(run->mover.is_released() && is_of_source
-                                ? (result ? Duration{} : options_.watch_interval)
-                                : run->mover.on_result(result, service_.driver().now()));
+    const Duration pause = run->mover.is_released() && is_of_source
+                               ? (result ? Duration{} : options_.watch_interval)
+                               : run->mover.on_result(result, service_.driver().now());
+    if (asked == HandoverStep::Install) {
+      run->job->charge(pause);
+      run->job->request(Urgency::Awaited, [this, successor] { step(successor); });
+    } else {
+      run->timer->start_after(pause);
+    }
     if (!result) return;
     if (!result->status.was_opened()) run->follows_successor = true;
     if (const GatewayFeed* const feed = gateway_feed_of(service_.driver(), run->source);

@@ -8,6 +8,7 @@
 #include <deque>
 #include <map>
 
+#include "apps/service/background_work.h"
 #include "apps/service/handover/mover.h"
 #include "apps/service/service_driver.h"
 #include "core/api/event_source.h"
@@ -69,6 +70,7 @@ class Handovers {
     Mover mover;
     bool keeps_syntax = true;
     std::unique_ptr<ServiceDriver::Timer> timer{};
+    std::unique_ptr<BackgroundJob> job{};
     bool is_calling = false;
     std::optional<Duration> released_at{};
     // Of a gateway, which reads events from the replicas.

@@ -90,7 +90,8 @@ void ObjectService::follow_instances() {
     if (object == nullptr || !route.hosts.contains(self_) || supervisor_of(route.id) != nullptr)
       continue;
     supervisors_.push_back(std::make_unique<ReplicaSupervisor>(
-        ReplicaSupervisor::Parts{driver_, tables_, self_, options_, targets_}, route, *object));
+        ReplicaSupervisor::Parts{driver_, tables_, self_, options_, targets_, background_}, route,
+        *object));
     gates_.erase(route.id);
   }
   handovers_->follow_tables(running_);

@@ -20,6 +20,7 @@
 #include <vector>
 
 #include "apps/service/admission_queue.h"
+#include "apps/service/background_work.h"
 #include "apps/service/call_targets.h"
 #include "apps/service/capabilities.h"
 #include "apps/service/object_status.h"
@@ -87,6 +88,7 @@ class ObjectService {
   /// engines would stamp commands with an outdated time. The requests need no answer.
   std::vector<ServiceRequest> overdue_reports(Duration now);
 
+  BackgroundWork& background() { return background_; }
   Handovers& handovers() const { return *handovers_; }
   /// The instance that now serves the object which `instance` belongs or belonged to. Requests,
   /// stamps and versions follow it. The other functions here describe the given instance while this
@@ -171,6 +173,7 @@ class ObjectService {
   PrincipalId self_;
   resp::CallTargets& targets_;
   ServiceOptions options_;
+  BackgroundWork background_{driver_};
   std::unique_ptr<Handovers> handovers_;
   std::vector<std::unique_ptr<ReplicaSupervisor>> supervisors_;
   std::vector<std::unique_ptr<ReplicaSupervisor>> retired_;  ///< Late tasks may still use them.

@@ -79,8 +79,7 @@ void ReplicaSupervisor::start(std::uint64_t derived_quota) {
       reported_version_ = std::max(reported_version_, cluster_version_waits);
   }
   if (comparison_ == nullptr && parts_.options.compares_states && engine().marks() != nullptr) {
-    comparison_ =
-        std::make_unique<StateComparison>(parts_.driver, parts_.tables, parts_.self, route_.id);
+    comparison_ = std::make_unique<StateComparison>(parts_, route_.id);
   }
   if (partitions_ == nullptr)
     partitions_ = PartitionUpkeep::of(*this, parts_.driver, parts_.tables);

@@ -24,6 +24,7 @@ class ObjectEngine;
 class PartitionUpkeep;
 class SessionObject;
 class SpaceGate;
+class BackgroundWork;
 class StateComparison;
 class UploadSweeper;
 class VersionCensus;
@@ -37,6 +38,7 @@ class ReplicaSupervisor {
     PrincipalId self;
     const ServiceOptions& options;
     resp::CallTargets& targets;
+    BackgroundWork& background;
   };
 
   /// `object`: the instance's initial state.

@@ -18,6 +18,7 @@
 namespace parley {
 
 class ReplicaSupervisor;
+enum class CoverageMark : std::uint8_t;
 
 class ServiceDriver {
  public:
@@ -52,6 +53,10 @@ class ServiceDriver {
                        Answer answer) = 0;
   /// Called after each round of a supervisor, for logs and checks.
   virtual void on_supervised(const ReplicaSupervisor& supervisor) = 0;
+  /// Begins to watch the memory while a copy of an object's state is held. The result tells whether
+  /// the copies have outgrown it.
+  virtual std::function<bool()> watch_copies(InstanceId object) = 0;
+  virtual void mark(CoverageMark /*reached*/) {}
 };
 
 /// A seeded bug in the call path. The simulator's `redis` workload must find each of them.
@@ -79,6 +84,7 @@ struct ServiceOptions {
   /// Whether clients call every ManagedObject, and not only those that [resp] names.
   bool serves_managed_objects = false;
   bool compares_states = true;
+  std::optional<Duration> compare_every{};  ///< In place of [check] compare_every.
   /// The calls of one class that may be in flight. The simulator lowers it, so that calls queue.
   std::size_t admitted_calls_max = 1'024;
   ClockMutation clock_mutation = ClockMutation::None;

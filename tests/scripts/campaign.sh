@@ -12,7 +12,7 @@ verb_campaign() {
     fail "campaign takes one name; see ./dev help"
   verb_setup
   case $1 in
-    simulate | storage | byzantine | dapps | explore | redis | operator | apply)
+    simulate | storage | byzantine | dapps | explore | redis | operator | apply | nodes)
       configure_gcc
       compile build parley every_plugin
       "campaign_$1"
@@ -86,6 +86,19 @@ campaign_operator() {
     build/bin/parley simulate "$plan" --ideal --seeds "$seeds" --jobs "$(nproc)" || status=1
   done
   build/bin/simulation_tests --area=sim/operator --gtest_filter='*Found' || status=1
+  return "$status"
+}
+
+# Whole nodes under all workloads, first with a fixed deployment and then through three changes.
+campaign_nodes() {
+  local seeds=${PARLEY_SIMULATE_SEEDS:-2000} folder=tests/sim/node status=0
+  local command=(build/bin/parley simulate "$folder/plan.toml" --jobs "$(nproc)"
+    -d build/plugins -d build/fixtures/object_table)
+  compile build sim_node_test
+  "${command[@]}" --seeds "$seeds" || status=1
+  "${command[@]}" --seeds "$(((seeds + 9) / 10))" --apply="$folder"/{chain,replaced,three}.toml ||
+    status=1
+  build/bin/simulation_tests --area=sim/node --gtest_filter='*Found*' || status=1
   return "$status"
 }
 

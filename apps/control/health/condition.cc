@@ -54,6 +54,9 @@ constexpr ConditionRule rules_by_kind[] = {
      "Enlarge the disk, or delete keys or other programs' files. Keep the store's files."},
     {ConditionKind::ReplicasDiffer, "replicas_differ", ConditionEffect::Degraded,
      "Keep every data directory, and follow docs/operating/comparison.md."},
+    {ConditionKind::EntriesConflict, "entries_conflict", ConditionEffect::Degraded,
+     "Stop the clients, copy every data directory, and follow \"Conflicting histories\" in "
+     "docs/operating/recovery.md."},
     {ConditionKind::Frozen, "frozen", ConditionEffect::Degraded,
      "Finish or undo the upgrade as docs/plugins/changing.md describes."},
     {ConditionKind::CertificateExpired, "certificate_expired", ConditionEffect::Degraded,
@@ -64,7 +67,7 @@ constexpr ConditionRule rules_by_kind[] = {
      "Check the network, the firewalls and the keys of both nodes."},
     {ConditionKind::MemberMissing, "member_missing", ConditionEffect::Degraded,
      "Bring the missing member back before you stop another. If it runs, follow its own reason. "
-     "Replace it only if its disk is lost."},
+     "Replace it only if its disk is lost. If a change was abandoned, apply the file again."},
     {ConditionKind::ChangeUnfinished, "change_unfinished", ConditionEffect::Warning,
      "While the change runs, keep every node running. If it was abandoned, apply a corrected "
      "file."},

@@ -34,6 +34,7 @@ enum class ConditionKind : std::uint8_t {
   RevisionRefused,
   DiskFull,
   ReplicasDiffer,
+  EntriesConflict,
   Frozen,
   CertificateExpired,
   QuotaFull,

@@ -33,8 +33,7 @@ FailureMargin margin_of_members(const Tables& tables, PrincipalId self, const No
   const std::size_t expected = std::max(members.size(), health.wanted_members(instance));
   const std::optional<std::size_t> stated = stated_failures(tables, *object, expected);
   FailureMargin margin{.failures = stated.value_or(FaultTolerance::of_majority(expected).failures),
-                       .assumes_majorities = !stated,
-                       .vacancies = expected - members.size()};
+                       .assumes_majorities = !stated};
   members.for_each([&](PrincipalId member) {
     const InstanceReport* const report = watched->report_since(member, now - health_window);
     const bool works = member == self ? watched->view().available && !verdict.far_behind

@@ -17,7 +17,6 @@ struct FailureMargin {
   bool assumes_majorities = false;  ///< The backend does not state its quorums.
   std::string limited_by{};         ///< What tolerates fewer failures than the members do.
   PrincipalSet relies_on{};         ///< The nodes that were counted as working.
-  std::size_t vacancies = 0;        ///< How many members the object has fewer than it should.
 };
 
 /// Nullopt unless the instance is an object, and `self` is one of its members or gateways.

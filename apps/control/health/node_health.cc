@@ -51,8 +51,12 @@ bool has_configuration_master(const Tables& tables, const InstanceRoute& route) 
 
 }  // namespace
 
-NodeHealth::NodeHealth(NodeEnvironment& environment)
-    : environment_(environment), tick_(environment.driver().make_timer([this] { on_tick(); })) {}
+NodeHealth::NodeHealth(NodeEnvironment& environment, const PeerFilter& codes,
+                       std::function<bool(InstanceId)> is_starting)
+    : environment_(environment),
+      codes_(codes),
+      is_starting_(std::move(is_starting)),
+      tick_(environment.driver().make_timer([this] { on_tick(); })) {}
 
 void NodeHealth::follow_tables() {
   std::vector<Watched> earlier = std::exchange(watched_, {});
@@ -173,7 +177,7 @@ void NodeHealth::on_heartbeat(PrincipalId from, ByteView frame) {
   observe(now);
   // A peer whose statements this node rejects can neither use it nor count for its quorum.
   const auto listens_to = [&](const InstanceRoute& route) {
-    return route.hosts.contains(from) && environment_.code_objection(from, route.id) == nullptr &&
+    return route.hosts.contains(from) && codes_.objection(from, route.id) == nullptr &&
            !environment_.rejects(from, route.id);
   };
   if (!heartbeat->is_reply) {
@@ -267,7 +271,7 @@ std::string NodeHealth::missing_members(const Watched& watched,
   PrincipalSet rejected;
   missing.for_each([&](PrincipalId peer) {
     if (environment_.rejects(peer, watched.route->id)) rejected.insert(peer);
-    const std::string* const objection = environment_.code_objection(peer, watched.route->id);
+    const std::string* const objection = codes_.objection(peer, watched.route->id);
     if (objection != nullptr) reason.append(", ").append(*objection);
   });
   if (!rejected.empty())
@@ -307,8 +311,8 @@ Condition NodeHealth::quorum_fault(const Watched& watched, const InstanceHealth:
 
 /// The node is ready without such an instance, because no client depends on it yet.
 bool NodeHealth::is_spare(InstanceId instance) const {
-  return environment_.service().serving(instance) != instance ||
-         environment_.is_starting(instance) || awaits_rollout(kernel_, instance);
+  return environment_.service().serving(instance) != instance || is_starting_(instance) ||
+         awaits_rollout(kernel_, instance);
 }
 
 void NodeHealth::report(std::optional<InstanceId> only, Conditions& out) {

@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/control/code/peer_filter.h"
 #include "apps/control/health/condition.h"
 #include "apps/control/health/instance_health.h"
 #include "apps/control/health/peer_probes.h"
@@ -33,8 +34,9 @@ class NodeHealth {
     bool is_suspended = false;
   };
 
-  /// `environment` outlives it.
-  explicit NodeHealth(NodeEnvironment& environment);
+  /// The references outlive it. `is_starting`: whether a revision is still starting an instance.
+  NodeHealth(NodeEnvironment& environment, const PeerFilter& codes,
+             std::function<bool(InstanceId)> is_starting);
 
   /// Precondition: the node has booted.
   void start();
@@ -76,6 +78,8 @@ class NodeHealth {
                          const std::string& headline) const;
 
   NodeEnvironment& environment_;
+  const PeerFilter& codes_;
+  std::function<bool(InstanceId)> is_starting_;
   const Tables& tables_ = environment_.tables();
   const Node& kernel_ = environment_.kernel();
   PrincipalId self_ = environment_.self();

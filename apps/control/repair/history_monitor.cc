@@ -3,6 +3,7 @@
 
 #include <fmt/core.h>
 
+#include "apps/service/coverage_mark.h"
 #include "core/kernel/recovery/history_exchange.h"
 
 namespace parley {
@@ -100,6 +101,7 @@ void HistoryMonitor::report(std::optional<InstanceId> only, Conditions& out) con
 void HistoryMonitor::poll() {
   const PrincipalSet foreign = foreign_peers_of(node_);
   (foreign - std::exchange(logged_foreign_, foreign)).for_each([&](PrincipalId peer) {
+    environment_.mark(CoverageMark::ForeignPeerMet);
     environment_.log(LogLevel::Warning,
                      environment_.name(peer) +
                          " holds data of another history, so this node exchanges nothing with it");

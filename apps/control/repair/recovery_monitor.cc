@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "apps/control/repair/recovery_steps.h"
+#include "apps/service/coverage_mark.h"
 
 namespace parley {
 namespace {
@@ -38,7 +39,7 @@ void RecoveryMonitor::flush() {
 }
 
 std::string RecoveryMonitor::describe_loss(const RecoveryGuard::Loss& loss) const {
-  const std::string directory = environment_.directory();
+  const std::string directory = environment_.directory().string();
   if (!loss.reporter) return directory + ": an earlier start found that this directory lost data";
   return fmt::format("{}: this is not the directory that {} last saw this node use: {}", directory,
                      environment_.name(*loss.reporter), describe_finding(loss.finding));
@@ -53,11 +54,13 @@ void RecoveryMonitor::poll() {
   // Not before the refusal is durable, or a restart could find peers that do not object.
   if (guard->participation(guard_instance) == Participation::Refused &&
       environment_.storage().is_idle) {
+    environment_.mark(CoverageMark::LossRefused);
     return environment_.shut_down(
         {ErrorCode::Io,
          describe_loss(*loss) + '\n' + manual_recovery_steps(tables_, self_).value_or("")});
   }
   if (loss && loss->reporter && !std::exchange(rolled_back_, true)) {
+    environment_.mark(CoverageMark::RollbackDetected);
     environment_.log(LogLevel::Warning, describe_loss(*loss));
   }
   for (const InstanceRoute& route : tables_.instances) {
@@ -88,6 +91,7 @@ void RecoveryMonitor::watch_instance(const InstanceRoute& route) {
   const auto episode = recovering_.find(route.id);
   if (episode == recovering_.end()) {
     if (!recovers) return;
+    environment_.mark(CoverageMark::RecoveryBegun);
     recovering_.emplace(route.id, Episode{now, first_recovery_reminder});
     return environment_.log(LogLevel::Warning,
                             "object " + route.name +
@@ -98,6 +102,7 @@ void RecoveryMonitor::watch_instance(const InstanceRoute& route) {
   if (!recovers) {
     recovering_.erase(episode);
     if (kernel_.participation(route.id) == Participation::Refused) return;
+    environment_.mark(CoverageMark::RecoveryFinished);
     return environment_.log(
         LogLevel::Info,
         fmt::format("object {}: recovered after {:.1f} s, voting again", route.name, took.count()));

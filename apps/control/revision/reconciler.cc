@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/revision/reconciler.h"
 
+#include "apps/service/coverage_mark.h"
 #include "apps/service/object_service.h"
 #include "core/base/digest.h"
 
@@ -135,7 +136,7 @@ void Reconciler::flush() {
     is_storing_ = false;
     store_failure_ = stored ? "" : stored.error().message;
     wake();
-    if (!stored) return;
+    if (!stored) return service_.driver().mark(CoverageMark::RevisionNotStored);
     for (const auto& [to, message] : messages) send(to, message);
     if (revision != stored_) on_stored(revision);
     flush();
@@ -144,6 +145,11 @@ void Reconciler::flush() {
 
 void Reconciler::on_stored(const SharedRevision& revision) {
   const Bytes value = encode_revision(*revision);
+  const std::uint64_t before = stored_ == nullptr ? 0 : stored_->version;
+  PARLEY_ASSERT(before < revision->version && revision->version <= registry_.version());
+  if (revision->version > before + 1) service_.driver().mark(CoverageMark::RevisionSkipped);
+  if (stored_ != nullptr && stored_->voters != revision->voters)
+    service_.driver().mark(CoverageMark::VotersChanged);
   stored_ = revision;
   stored_digest_ = fingerprint(value);
   adopt_at_ = propose_at_ = Duration{};
@@ -160,6 +166,7 @@ void Reconciler::on_stored(const SharedRevision& revision) {
 void Reconciler::adopt() {
   if (stored_ == nullptr || adopted_version_ == stored_->version) return;
   if (is_adopting_ || now() < adopt_at_) return;
+  PARLEY_ASSERT(adopted_version_ < stored_->version);
   is_adopting_ = true;
   host_.adopt(stored_, false, [this, version = stored_->version](const Status& adopted) {
     is_adopting_ = false;
@@ -258,6 +265,7 @@ void Reconciler::on_checked(PrincipalId from, const RegistryMessage& message) {
   if (!submission_->unchecked.contains(from)) return;
   submission_->unchecked.erase(from);
   if (message.payload.empty()) return;
+  service_.driver().mark(CoverageMark::RevisionObjected);
   const std::string objection{text_of(message.payload).substr(0, detail_size_max)};
   end_submission(Error{ErrorCode::Configuration, "nothing was changed, because " +
                                                      names_of({from}) + " refuses: " + objection});
@@ -374,6 +382,7 @@ void Reconciler::coordinate() {
   if (!due_since_) due_since_ = now();
   const bool is_first = next && (voting.voters & voting.live).members().front() == self_;
   if (is_first || now() - *due_since_ >= options_.silence_max) {
+    if (!is_first) service_.driver().mark(CoverageMark::ProposalTakenOver);
     propose(next ? encode_revision(*next) : unfinished);
   }
 }

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/backup/backup_time.h"
 
-#include <fmt/core.h>
-
 #include <algorithm>
 #include <ctime>
 
@@ -40,15 +38,6 @@ std::int64_t parse_rfc3339_ms(const std::string& text) {
 }
 
 }  // namespace
-
-std::string backup_time_text(std::uint64_t time_ms) {
-  const auto seconds = static_cast<std::time_t>(time_ms / 1'000);
-  std::tm date{};
-  ::gmtime_r(&seconds, &date);
-  return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", date.tm_year + 1900,
-                     date.tm_mon + 1, date.tm_mday, date.tm_hour, date.tm_min, date.tm_sec,
-                     time_ms % 1'000);
-}
 
 std::optional<std::uint64_t> parse_backup_time(const std::string& text, std::uint64_t now_ms) {
   constexpr std::string_view ago = " ago";

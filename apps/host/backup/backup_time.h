@@ -9,9 +9,6 @@
 
 namespace parley {
 
-/// "2026-03-01T14:05:09.250Z".
-std::string backup_time_text(std::uint64_t time_ms);
-
 /// Reads RFC 3339, "@SECONDS" since 1970, or "DURATION ago". A date needs its zone, because a wrong
 /// guess would restore another hour.
 std::optional<std::uint64_t> parse_backup_time(const std::string& text, std::uint64_t now_ms);

@@ -7,40 +7,22 @@
 #include <memory>
 #include <thread>
 
-#include "apps/host/backup/backup_file.h"
+#include "apps/control/backup/series_writer.h"
 
 namespace parley {
 
-class BackupWriter {
+class BackupWriter final : public BackupQueue {
  public:
-  static constexpr std::size_t queued_bytes_max = std::size_t{32} << 20;
-
-  struct Target {
-    std::filesystem::path series{};
-    BackupOrigin origin{};
-    Duration retention{};
-    std::filesystem::path data_dir{};  ///< If it is on the same file system, room is left for it.
-  };
-  struct Progress {
-    std::uint64_t restorable_to_ms = 0;  ///< By durable files; 0: nothing yet.
-    std::string failure{};               ///< After one, nothing more of the series is written.
-  };
-  class Series;
-
   BackupWriter();
   /// Gives the queue a few seconds. A thread that hangs on its disk is left behind.
-  ~BackupWriter();
+  ~BackupWriter() override;
   BackupWriter(const BackupWriter&) = delete;
   BackupWriter& operator=(const BackupWriter&) = delete;
 
-  static std::shared_ptr<Series> open(Target target);
-  /// False: the queue is full.
-  bool store(const std::shared_ptr<Series>& series, BackupChunk chunk);
-  /// Removes a base that is incomplete. Every series must be closed.
-  void close(const std::shared_ptr<Series>& series);
-
-  Progress progress_of(const Series& series) const;
-  std::size_t queued_bytes() const;
+  FilePath directory(const std::string& path) override;
+  void add(const std::shared_ptr<Series>& series, std::optional<BackupChunk> chunk) override;
+  SeriesWriter::Progress progress_of(const Series& series) const override;
+  std::size_t queued_bytes() const override;
 
  private:
   struct Queue;

@@ -7,7 +7,7 @@
 #include <csignal>
 #include <utility>
 
-#include "apps/host/code/object_code.h"
+#include "apps/control/code/object_codes.h"
 #include "apps/host/code/plugin_observer.h"
 #include "apps/host/os/fatal_signals.h"
 #include "apps/service/object_status.h"
@@ -143,7 +143,7 @@ void CallMonitor::on_tick() {
 }
 
 void CallMonitor::record_rejected_snapshot(InstanceId object) const {
-  find(object)->faults->add(FaultRecord::rejected_snapshot, 0);
+  find(object)->faults->add(fault_by_snapshot, 0);
 }
 
 CallMonitor::Sample CallMonitor::sample() const {
@@ -179,7 +179,7 @@ bool CallMonitor::on_fatal_signal(const char* name) {
   if (watched->faults) {
     const bool counts = !hangs || abort_counts_;
     const std::uint64_t method = call.method.empty() ? 0 : fingerprint(call.method);
-    if (counts) watched->faults->add(hangs ? FaultRecord::hang : name, method);
+    if (counts) watched->faults->add(hangs ? fault_by_hang : name, method);
     const std::uint64_t position = position_of(call.callee.instance);
     if (counts) watched->faults->add_position(position);
     fmt::format_to_n(place.data(), place.size() - 1, " at log position {}", position);

@@ -21,13 +21,7 @@
 
 namespace parley {
 
-/// Learns what happens to the objects' states inside the node's steps. It may fail the driver.
-class StateListener {
- public:
-  virtual ~StateListener() = default;
-  /// For PluginEvent::Apply, and for the events that begin no call.
-  virtual void on_state(InstanceId object, PluginEvent event, ByteView detail) = 0;
-};
+class ObjectCodes;
 
 class CallMonitor {
  public:
@@ -36,7 +30,7 @@ class CallMonitor {
 
   /// Adds the objects whose faults have repeated to Boot::suspended.
   void suspend_faulty(Boot& boot);
-  void attach(StateListener& listener) { listener_ = &listener; }
+  void attach(ObjectCodes& listener) { listener_ = &listener; }
   /// Whether the node hosts an object or a backend that is not built in.
   bool has_user_code() const;
   /// Installs the signal handlers of the process.
@@ -94,7 +88,7 @@ class CallMonitor {
   std::filesystem::path directory_;
   mutable std::mutex mutex_;  ///< Held to change `watched_`, and by other threads to read it.
   std::map<InstanceId, Watched> watched_;
-  StateListener* listener_ = nullptr;
+  ObjectCodes* listener_ = nullptr;
   std::array<RunningCall, 16> calls_{};  ///< The first one stands for no call.
   std::size_t depth_ = 0;
   std::uint64_t reported_at_ = 0;  ///< The progress at the last fatal signal.

@@ -6,24 +6,14 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include <algorithm>
 #include <array>
 #include <fstream>
-#include <sstream>
 
-#include "apps/host/code/object_code.h"
+#include "apps/host/storage/local_files.h"
 #include "core/base/digest.h"
-#include "core/text/text.h"
 
 namespace parley {
 namespace {
-
-struct RecordedFault {
-  std::uint64_t build = 0;
-  std::string cause{};
-  std::uint64_t method = 0;
-  std::uint64_t position = 0;
-};
 
 /// Changes with anything that may have repaired a fault, even if the version stays the same.
 std::uint64_t build_of(const Tables& tables, const ObjectEntry& object) {
@@ -51,8 +41,7 @@ std::uint64_t build_of(const Tables& tables, const ObjectEntry& object) {
 FaultRecord::FaultRecord(const std::filesystem::path& directory, const Tables& tables,
                          const ObjectEntry& object)
     : path_(directory / (object.storage_name() + ".faults")),
-      code_(describe_code(code_of(tables, object))),
-      is_built_in_(code_of(tables, object).is_built_in()),
+      code_(code_of(tables, object)),
       build_(build_of(tables, object)) {}
 
 void FaultRecord::append(std::string_view text) const {
@@ -75,33 +64,7 @@ void FaultRecord::add_position(std::uint64_t position) const {
 }
 
 std::string FaultRecord::suspension() const {
-  std::vector<RecordedFault> faults;
-  std::ifstream file{path_};
-  for (std::string line; std::getline(file, line);) {
-    RecordedFault fault;
-    std::istringstream{line} >> fault.build >> fault.cause >> fault.method >> fault.position;
-    if (fault.build == build_) faults.push_back(std::move(fault));
-  }
-  if (faults.empty()) return {};
-  const RecordedFault& last = faults.back();
-  // A client that repeats a fatal read reaches it at a new position each time. A built-in object
-  // may have run out of memory for it, and is better served by another restart.
-  const auto is_like_last = [&](const RecordedFault& fault) {
-    if (is_built_in_) return fault.position == last.position && fault.method == last.method;
-    return fault.position == last.position || (fault.method == last.method && last.method != 0);
-  };
-  std::string what = "rejected the stored snapshot";
-  if (last.cause != rejected_snapshot) {
-    if (std::ranges::count_if(faults, is_like_last) < 2) return {};
-    what = fmt::format("repeatedly {} at log position {}",
-                       last.cause == hang ? "exceeded [plugins] call_limit"
-                                          : "crashed with " + printable(last.cause),
-                       last.position);
-  }
-  return fmt::format(
-      "the plugin {} {}. The data is kept. Restart the node with a fixed build, or remove {} from "
-      "its directory to try this one again",
-      code_, what, path_.filename().string());
+  return suspension_after_faults(local_file(path_), code_, build_);
 }
 
 void FaultRecord::clear() const {

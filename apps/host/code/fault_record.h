@@ -9,16 +9,13 @@
 #include <filesystem>
 #include <string>
 
+#include "apps/control/code/repeated_faults.h"
 #include "core/kernel/tables.h"
 
 namespace parley {
 
 class FaultRecord {
  public:
-  /// Any other cause is the name of a signal.
-  static constexpr const char* hang = "hang";
-  static constexpr const char* rejected_snapshot = "snapshot";
-
   FaultRecord(const std::filesystem::path& directory, const Tables& tables,
               const ObjectEntry& object);
 
@@ -35,8 +32,7 @@ class FaultRecord {
   void append(std::string_view text) const;
 
   std::filesystem::path path_;
-  std::string code_;
-  bool is_built_in_;
+  ObjectCode code_;
   std::uint64_t build_;
 };
 

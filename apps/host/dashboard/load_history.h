@@ -8,7 +8,7 @@
 #include <deque>
 #include <optional>
 
-#include "apps/host/dashboard/status.h"
+#include "apps/control/status/status.h"
 #include "apps/host/os/histogram.h"
 #include "apps/host/os/steady_clock.h"
 

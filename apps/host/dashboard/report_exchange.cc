@@ -95,11 +95,4 @@ NodeStatus ReportExchange::status_of(PrincipalId peer) const {
   return status;
 }
 
-NodeStatus answered_with(NodeReport report) {
-  NodeStatus status{.state = report.unready_because.empty() ? NodeState::Ready : NodeState::Unready,
-                    .reason = report.unready_because};
-  status.report = std::move(report);
-  return status;
-}
-
 }  // namespace parley::dashboard

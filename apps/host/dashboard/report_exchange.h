@@ -9,7 +9,8 @@
 #include <functional>
 #include <map>
 
-#include "apps/host/dashboard/status.h"
+#include "apps/control/status/status.h"
+#include "apps/control/status/summary.h"
 #include "apps/host/links/links.h"
 #include "core/base/duration.h"
 
@@ -54,8 +55,5 @@ class ReportExchange {
   std::function<void()> done_;  ///< Set during a round.
   LoopTimer retry_;
 };
-
-/// The status of a node that has just written this report.
-NodeStatus answered_with(NodeReport report);
 
 }  // namespace parley::dashboard

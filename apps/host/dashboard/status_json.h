@@ -9,7 +9,7 @@
 #include <string>
 #include <string_view>
 
-#include "apps/host/dashboard/status.h"
+#include "apps/control/status/status.h"
 
 namespace parley::dashboard {
 

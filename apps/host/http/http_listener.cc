@@ -107,7 +107,12 @@ class HttpConnection : public std::enable_shared_from_this<HttpConnection> {
       if (done < 0) return socket_.await_writable();
       written_ += static_cast<std::size_t>(done);
     }
-    if (unstreamed_ > 0) return continue_stream();
+    if (unstreamed_ > 0) {
+      return stream_->await_turn([weak = weak_from_this()] {
+        const auto connection = weak.lock();
+        if (connection != nullptr && connection->socket_.is_open()) connection->continue_stream();
+      });
+    }
     std::string{}.swap(out_);
     if (!keep_alive_) return finish();
     // From a task of its own: a handler that answers at once must not recurse.

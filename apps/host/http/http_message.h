@@ -5,6 +5,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <string>
 #include <string_view>
@@ -29,6 +30,8 @@ class HttpBodyStream {
  public:
   virtual ~HttpBodyStream() = default;
   virtual std::uint64_t size() const = 0;
+  /// Calls `go` when the next part may be produced.
+  virtual void await_turn(const std::function<void()>& go) { go(); }
   /// Valid until the next call. An empty part ends the connection, so that the client receives
   /// fewer bytes than Content-Length states.
   virtual std::string_view next_part() = 0;

@@ -59,7 +59,7 @@ class PeerProbe {
   void on_readable() {
     const std::ptrdiff_t size = read_some(socket_.fd(), parser_.room());
     if (size == -1) return socket_.await_readable();
-    if (size <= 0) return done_(std::nullopt);
+    if (size <= 0) return done_(ClusterHint{});
     parser_.received(static_cast<std::size_t>(size));
     ByteView message;
     const LinkParser::Next next = parser_.next(message);
@@ -82,15 +82,13 @@ bool is_cluster_probe(ByteView message) {
   return text_of(message).starts_with(cluster_probe_magic);
 }
 
-Bytes answer_cluster_probe(ByteView probe, const Deployment& deployment,
-                           std::uint64_t instances_digest) {
+Bytes answer_cluster_probe(ByteView probe, const Deployment& deployment, const ClusterHint& hint) {
   Bytes message;
   if (!std::ranges::equal(probe, cluster_probe_of(deployment))) return message;
   append_link_message(message, written([&](Writer& out) {
-                        out.varint(deployment.revision);
-                        out.u64(instances_digest);
-                        for (const PrincipalEntry& each : deployment.principals)
-                          out.text(each.name);
+                        out.varint(hint.revision);
+                        out.u64(hint.instances_digest);
+                        for (const std::string& name : hint.principals) out.text(name);
                       }));
   return message;
 }

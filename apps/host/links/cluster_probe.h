@@ -9,22 +9,15 @@
 #include <string>
 #include <vector>
 
+#include "apps/control/start/greeter.h"
 #include "core/base/bytes.h"
 #include "core/kernel/deployment.h"
 
 namespace parley {
 
-struct ClusterHint {
-  std::uint64_t revision = 0;
-  std::uint64_t instances_digest = 0;  ///< As in a hello.
-  std::vector<std::string> principals{};
-  friend bool operator==(const ClusterHint&, const ClusterHint&) = default;
-};
-
 bool is_cluster_probe(ByteView message);
 /// A whole link message. It is empty for a probe of another deployment.
-Bytes answer_cluster_probe(ByteView probe, const Deployment& deployment,
-                           std::uint64_t instances_digest);
+Bytes answer_cluster_probe(ByteView probe, const Deployment& deployment, const ClusterHint& hint);
 
 /// Blocks until each peer has answered or failed, but no longer than `patience`.
 std::map<PrincipalId, ClusterHint> probe_cluster(const Deployment& deployment,

@@ -102,7 +102,8 @@ class DatagramTransport final : public Transport {
     Bytes& packet = multicast_ ? group_packet_ : peer.packet;
     if (!packet.empty() && packet.size() + size > packet_size_aim) transmit(to, packet);
     if (packet.empty()) {
-      packet = context_.greeter.hello(HelloKind::Carries, multicast_ ? context_.self : to, 0, 0);
+      packet = link_message(
+          context_.greeter.hello(HelloKind::Carries, multicast_ ? context_.self : to, 0, 0));
     }
     append_link_frame(packet, frame);
     if (!multicast_ && !peer.unflushed) {
@@ -195,7 +196,8 @@ class DatagramTransport final : public Transport {
       beat(peer);
       if (beats_ % (linked(peer) ? linked_lookup_beats : unlinked_lookup_beats) != 0) continue;
       peers_[index].lookup->refresh();
-      if (!hears(peer)) send_to_all(peer, context_.greeter.legacy_probe(HelloKind::Beats, peer));
+      if (!hears(peer))
+        send_to_all(peer, legacy_probe(context_.greeter.legacy_hello(HelloKind::Beats, peer)));
     }
   }
 
@@ -210,8 +212,8 @@ class DatagramTransport final : public Transport {
   }
 
   Bytes beat_for(PrincipalId to) const {
-    return context_.greeter.hello(HelloKind::Beats, to, nonces_.back().value,
-                                  peers_[to.value].nonce);
+    return link_message(
+        context_.greeter.hello(HelloKind::Beats, to, nonces_.back().value, peers_[to.value].nonce));
   }
 
   void beat(PrincipalId to) {

@@ -19,6 +19,11 @@ bool is_legacy_message(ByteView message, std::uint32_t checksum);
 
 /// Appends a probe with the kind, deployment and principals of `hello`.
 void append_legacy_probe(Bytes& out, const Hello& hello);
+inline Bytes legacy_probe(const Hello& hello) {
+  Bytes out;
+  append_legacy_probe(out, hello);
+  return out;
+}
 void append_legacy_notice(Bytes& out);
 
 /// The sender and addressee that a 0.1.0 node claims; nullopt for probes, notices and other bytes.

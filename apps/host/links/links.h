@@ -12,7 +12,8 @@
 #include <string>
 #include <vector>
 
-#include "apps/host/links/greeter.h"
+#include "apps/control/start/greeter.h"
+#include "apps/host/links/link_frame.h"
 #include "apps/host/os/event_loop.h"
 #include "apps/host/os/name_lookup.h"
 #include "apps/host/tls/link_tls.h"
@@ -187,11 +188,8 @@ class Links final : public FrameOutlet {
   /// Sets the certificate and the pairs that use TLS. A node with `tls` links calls it before
   /// listen(). Later calls keep every connection whose kind has not changed.
   void use_tls(LinkTls tls);
-  void require_origin(std::uint64_t digest) { greeter_.require_origin(digest); }
-  const Greeter& greeter() const { return greeter_; }
+  Greeter& greeter() { return greeter_; }
   const LinkTls& tls() const { return tls_; }
-  /// Sets the extensions of this node's next hellos.
-  void announce(Bytes extensions) { greeter_.set_extensions(std::move(extensions)); }
   /// Effect: listens on every kind of link that leads to this node.
   Status listen();
   /// Takes in appended principals, and redials peers whose address has changed. Other connections

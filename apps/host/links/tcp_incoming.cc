@@ -163,7 +163,8 @@ bool IncomingLink::take_legacy(ByteView message) {
 
 bool IncomingLink::take_hello(ByteView message) {
   if (is_cluster_probe(message)) {
-    stream_.write_whole(context_.greeter.answer_probe(message));
+    stream_.write_whole(
+        answer_cluster_probe(message, context_.deployment, context_.greeter.hint()));
     return false;
   }
   const Result<SealedHello> sealed = context_.greeter.read(message);
@@ -195,8 +196,8 @@ bool IncomingLink::answer(const Hello& hello) {
   if (hello.wanted != context_.self)
     return refuse("hello: it expected another node at this address");
   nonce_ = random_number();
-  return stream_.write_whole(
-      context_.greeter.hello(HelloKind::Answers, hello.principal, nonce_, hello.nonce));
+  return stream_.write_whole(link_message(
+      context_.greeter.hello(HelloKind::Answers, hello.principal, nonce_, hello.nonce)));
 }
 
 /// Whether the peer has restarted since, so that this link is of an earlier life:

@@ -146,10 +146,10 @@ void OutgoingLink::greet() {
   nonce_ = random_number();
   Bytes opening;
   if (stream_.tls() == nullptr) {
-    opening = context_.greeter.legacy_probe(HelloKind::Dials, peer_);
+    opening = legacy_probe(context_.greeter.legacy_hello(HelloKind::Dials, peer_));
     append_legacy_notice(opening);
   }
-  Writer{opening}.raw(context_.greeter.hello(HelloKind::Dials, peer_, nonce_, 0));
+  Writer{opening}.raw(link_message(context_.greeter.hello(HelloKind::Dials, peer_, nonce_, 0)));
   if (!stream_.write_whole(opening)) {
     // A peer that has refused this node's certificate sent the reason before it closed.
     stream_.read(parser_.room());
@@ -201,7 +201,7 @@ void OutgoingLink::take_answer(ByteView message) {
     return retry("it failed authentication");
   }
   if (!stream_.write_whole(
-          context_.greeter.hello(HelloKind::Confirms, peer_, nonce_, hello.nonce))) {
+          link_message(context_.greeter.hello(HelloKind::Confirms, peer_, nonce_, hello.nonce)))) {
     return retry("the handshake could not be sent");
   }
   if (!context_.met(peer_, hello.incarnation, hello.extensions))

@@ -3,6 +3,12 @@
 
 #include <fmt/core.h>
 
+#include "apps/control/backup/backup_monitor.h"
+#include "apps/control/code/object_codes.h"
+#include "apps/control/repair/divergence_guard.h"
+#include "apps/control/repair/store_checks.h"
+#include "apps/control/revision/revision_control.h"
+#include "apps/control/status/status_reporter.h"
 #include "apps/host/storage/stores.h"
 
 namespace parley {
@@ -92,21 +98,120 @@ void add_recovery_metrics(MetricsText& out, const NodeControl& control, const St
   }
 }
 
+void add_backup_metrics(MetricsText& out, const BackupMonitor& monitor) {
+  using Seconds = std::chrono::duration<double>;
+  for (const auto& [name, backup] : monitor.backups()) {
+    out.gauge("parley_backup_age_seconds",
+              "Time since the latest moment that this node's backup can restore.",
+              {{"object", name}}, Seconds{backup->age()}.count());
+  }
+  for (const auto& [name, backup] : monitor.backups()) {
+    out.gauge("parley_backup_restorable_timestamp_seconds",
+              "The latest moment that this node has backed up since its start; 0 if none.",
+              {{"object", name}}, static_cast<double>(backup->restorable_to_ms()) / 1'000);
+  }
+  for (const auto& [name, backup] : monitor.backups()) {
+    out.gauge("parley_backup_interval_seconds", "The value of [backup] interval.",
+              {{"object", name}}, Seconds{monitor.settings().interval}.count());
+  }
+  for (const auto& [name, backup] : monitor.backups()) {
+    out.counter("parley_backup_interruptions_total",
+                "Times that the backup had to start again with a new base.", {{"object", name}},
+                static_cast<double>(backup->interruptions()));
+  }
+}
+
+void add_revision_metrics(MetricsText& out, const revision::ChangeProgress& progress) {
+  const revision::Revision none;
+  const revision::Revision& current = progress.revision == nullptr ? none : *progress.revision;
+  out.gauge("parley_apply_revision",
+            "The latest revision of the deployment; 0 before the first apply.", {},
+            static_cast<double>(current.number));
+  out.gauge("parley_apply_steps_remaining", "Steps that the running apply has not finished.", {},
+            current.step() == nullptr
+                ? 0
+                : static_cast<double>(current.steps.size() - current.steps_done));
+  out.gauge("parley_apply_refused", "1 while this node cannot run the latest revision.", {},
+            progress.problem.empty() ? 0 : 1);
+}
+
+void add_comparison_metrics(MetricsText& out, const DivergenceGuard& guard,
+                            const ObjectService& objects) {
+  const auto for_each_comparison = [&](const auto& add) {
+    for (const DivergenceGuard::Replica& replica : guard.replicas()) {
+      const StateComparison* const comparison = objects.comparison(replica.id);
+      if (comparison != nullptr && comparison->takes_part()) add(replica.name, *comparison);
+    }
+  };
+  using Seconds = std::chrono::duration<double>;
+  for_each_comparison([&](const std::string& object, const StateComparison& comparison) {
+    out.gauge("parley_state_comparison",
+              "1 for the outcome of the latest comparison of the replicas.",
+              {{"object", object}, {"outcome", word_of(comparison.result().outcome)}}, 1);
+  });
+  for_each_comparison([&](const std::string& object, const StateComparison& comparison) {
+    if (comparison.result().position == 0) return;
+    out.gauge("parley_state_comparison_age_seconds", "The time since that comparison began.",
+              {{"object", object}}, Seconds{comparison.result_age()}.count());
+  });
+  for_each_comparison([&](const std::string& object, const StateComparison& comparison) {
+    out.counter("parley_state_digest_seconds_total", "The time spent digesting this replica.",
+                {{"object", object}}, Seconds{comparison.time_spent()}.count());
+  });
+  for (const DivergenceGuard::Replica& replica : guard.replicas()) {
+    out.gauge("parley_replica_diverged",
+              "1 from when this replica differs from the majority until a day after its rebuild.",
+              {{"object", replica.name}}, replica.stage == Divergence::None ? 0 : 1);
+  }
+}
+
+void add_scrub_metrics(MetricsText& out, const StoreChecks& checks) {
+  using Watched = StoreChecks::Watched;
+  for (const Watched& each : checks.stores()) {
+    out.gauge("parley_store_damaged",
+              "1 from when a running node finds damage until it is repaired.",
+              {{"store", each.name}}, each.is_damaged ? 1 : 0);
+  }
+  const auto count = [&](const char* name, const char* help, auto counter) {
+    for (const Watched& each : checks.stores()) {
+      out.counter(name, help, {{"store", each.name}}, static_cast<double>(each.*counter));
+    }
+  };
+  count("parley_store_repairs_total", "Times that the running node rewrote a damaged store.",
+        &Watched::repairs);
+  count("parley_store_scrubbed_bytes_total", "Bytes that the scrub has read.", &Watched::bytes);
+  count("parley_store_scrubs_total", "Scrubs that read a whole store and found no damage.",
+        &Watched::passes);
+}
+
+void add_freeze_metrics(MetricsText& out, NodeControl& control) {
+  const NodeEnvironment& node = control.environment();
+  for (const ObjectEntry& object : node.tables().deployment.objects) {
+    if (!object.hosts().contains(node.self())) continue;
+    out.gauge("parley_frozen", "1 while the object refuses writes for a change of its code.",
+              {{"instance", object.name}},
+              *control.codes().upgrade_of(object.instance) == 0 ? 0 : 1);
+  }
+}
+
 }  // namespace
 
 void add_control_metrics(MetricsText& out, NodeControl& control, const Stores& stores) {
-  const Conditions conditions = control.conditions();
-  out.gauge("parley_ready", "1 when the node can serve.", {}, conditions.empty() ? 1 : 0);
-  for (const Condition& condition : conditions) {
-    const ConditionRule& rule = rule_of(condition.kind);
-    out.gauge("parley_condition", "1 for each condition that keeps the node from being ready.",
-              {{"condition", rule.name},
-               {"effect", effect_name(rule.effect)},
-               {"instance", condition.instance}},
-              1);
+  out.gauge("parley_ready", "1 when the node can serve.", {}, control.conditions().empty() ? 1 : 0);
+  std::set<std::pair<std::string, std::string>> written;
+  for (const dashboard::ConditionView& each : control.status().conditions()) {
+    if (!written.emplace(each.name, each.instance).second) continue;
+    out.gauge("parley_condition", "1 for each condition that the node finds by itself.",
+              {{"condition", each.name}, {"effect", each.effect}, {"instance", each.instance}}, 1);
   }
   add_health_metrics(out, control.health(), control.environment());
   add_recovery_metrics(out, control, stores);
+  add_freeze_metrics(out, control);
+  add_comparison_metrics(out, control.divergence(), control.environment().service());
+  add_backup_metrics(out, control.backups());
+  add_scrub_metrics(out, control.store_checks());
+  if (control.revisions() != nullptr)
+    add_revision_metrics(out, control.revisions()->reconciler().progress());
 }
 
 }  // namespace parley

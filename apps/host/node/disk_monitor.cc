@@ -3,16 +3,12 @@
 
 #include <pthread.h>
 
-#include "apps/host/os/log.h"
 #include "apps/host/storage/repairable_store.h"
 
 namespace parley {
 
 DiskMonitor::DiskMonitor(ObjectService& objects, const Driver& driver, const Stores& stores)
-    : objects_(objects), driver_(driver), stores_(stores), supervisor_(objects, *this) {
-  follow_instances();
-  supervisor_.start();
-}
+    : objects_(objects), driver_(driver), stores_(stores) {}
 
 void DiskMonitor::follow_instances() {
   const std::vector<RepairableStore*> stores = stores_.repairable();
@@ -24,7 +20,6 @@ void DiskMonitor::follow_instances() {
   }
   if (stores_.reserve() != nullptr && !thread_.joinable())
     thread_ = std::jthread{[this](const std::stop_token& stop) { run(stop); }};
-  supervisor_.follow_instances();
 }
 
 std::optional<ManagedDisk::Space> DiskMonitor::space() {
@@ -71,34 +66,7 @@ void DiskMonitor::run(const std::stop_token& stop) {
   }
 }
 
-std::string DiskMonitor::writes_refused_because(std::optional<InstanceId> only) const {
-  PrincipalSet full;
-  if (!only && is_full()) full.insert(objects_.self());
-  for (const auto& each : objects_.supervisors()) {
-    if (!only || each->route().id == *only) full |= each->space()->full_replicas();
-  }
-  std::string text;
-  full.for_each([&](PrincipalId node) {
-    text += text.empty() ? "the disk is full on " : ", ";
-    text += objects_.tables().deployment.principals[node.value].name;
-  });
-  return text;
-}
-
-void DiskMonitor::on_managed() {
-  const char* const awaited = stores_.reserve() == nullptr ? nullptr : stores_.reserve()->awaited();
-  std::string state = awaited == nullptr ? "" : std::string{"the store is waiting for "} + awaited;
-  if (const std::string why = writes_refused_because(); state.empty() && !why.empty())
-    state = why + "; writes that add data are refused";
-  if (std::exchange(logged_, state) == state) return;
-  const std::string& node = objects_.tables().deployment.principals[objects_.self().value].name;
-  if (state.empty()) return log_info(node, "writes are accepted again");
-  log_warning(node, state + " (this node has " + std::to_string(space_.free + space_.held) +
-                        " bytes free or reserved, and keeps " +
-                        std::to_string(supervisor_.needed_bytes()) + " for compaction)");
-}
-
-void DiskMonitor::add_metrics(MetricsText& out) const {
+void DiskMonitor::add_metrics(MetricsText& out, DiskControl& control) const {
   const auto gauge = [&](const char* name, const char* help, std::uint64_t value) {
     if (space_.capacity > 0) out.gauge(name, help, {}, static_cast<double>(value));
   };
@@ -107,9 +75,9 @@ void DiskMonitor::add_metrics(MetricsText& out) const {
   gauge("parley_disk_reserve_bytes", "The space that the node holds in its reserve.", space_.held);
   gauge("parley_disk_needed_bytes",
         "The free or reserved space below which the node takes no more data.",
-        supervisor_.needed_bytes());
+        control.supervisor().needed_bytes());
   gauge("parley_disk_full", "1 while this node's disk has no room for more data.",
-        is_full() ? 1 : 0);
+        control.is_full() ? 1 : 0);
   for (const auto& each : objects_.supervisors()) {
     out.gauge("parley_disk_writes_refused",
               "1 while this node refuses writes because a replica's disk is full.",

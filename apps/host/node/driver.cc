@@ -31,16 +31,6 @@ constexpr std::size_t held_steps_max = 65'536;
 /// A sync that has taken this long holds back output even if all its writes are background writes.
 constexpr Duration background_sync_max = 2 * DelayReport::period;
 
-std::size_t size_of(const StoreChange& change) {
-  std::size_t size = sizeof(change);
-  if (const Append* append = std::get_if<Append>(&change.persist.change)) {
-    size += append->record.size();
-  } else if (const Snapshot* snapshot = std::get_if<Snapshot>(&change.persist.change)) {
-    for (const SharedBytes& chunk : snapshot->chunks) size += chunk.size();
-  }
-  return size;
-}
-
 /// About how much memory the outputs of a step take until they may leave.
 std::size_t size_of(const NodeOutput& output) {
   std::size_t size = 0;
@@ -64,20 +54,7 @@ void count_work(const NodeOutput& output, Duration took, DriverStatistics& stati
 }
 
 void count_recovered(const std::map<InstanceId, Recovered>& logs, DriverStatistics& statistics) {
-  for (const auto& [instance, recovered] : logs) {
-    LogGrowth& log = statistics.logs[instance];
-    for (const Bytes& chunk : recovered.snapshot_chunks) log.snapshot_bytes += chunk.size();
-    for (const auto& record : recovered.records) log.appended_bytes += record.bytes.size();
-  }
-}
-
-void count_write(const StoreChange& change, LogGrowth& log) {
-  if (std::holds_alternative<Snapshot>(change.persist.change)) {
-    ++log.snapshots;
-    log.snapshot_bytes = size_of(change);
-  } else {
-    log.appended_bytes += size_of(change);
-  }
+  for (const auto& [instance, recovered] : logs) statistics.logs[instance].add(recovered);
 }
 
 }  // namespace
@@ -268,8 +245,8 @@ void Driver::take_writes() {
       next_.reports.push_back(change.instance);
       commit_delay_.on_write(SteadyClock::now().time_since_epoch());
     }
-    next_.bytes += size_of(change);
-    count_write(change, statistics_.logs[change.instance]);
+    next_.bytes += written_size(change);
+    statistics_.logs[change.instance].add(change);
     next_.output.persists.push_back(std::move(change));
   }
 }
@@ -406,7 +383,7 @@ void Driver::begin_commit() {
   std::size_t bytes = 0;
   for (const StoreChange& change : syncing_.output.persists) {
     begin_reports(change.instance);
-    bytes += size_of(change);
+    bytes += written_size(change);
   }
   reporter_->on_sync_begun(bytes);
   parts_.committer.commit(

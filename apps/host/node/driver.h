@@ -22,6 +22,7 @@
 #include <unordered_map>
 #include <vector>
 
+#include "apps/control/code/peer_filter.h"
 #include "apps/host/links/links.h"
 #include "apps/host/node/check_queue.h"
 #include "apps/host/node/protocol_meters.h"
@@ -31,6 +32,7 @@
 #include "apps/host/os/timer_heap.h"
 #include "apps/host/storage/committer.h"
 #include "apps/service/commit_delay.h"
+#include "apps/service/disk/log_growth.h"
 #include "core/base/prng.h"
 #include "core/kernel/node.h"
 
@@ -59,26 +61,6 @@ class ProgramWatcher {
   virtual void on_notes(const std::vector<NodeOutput::Noted>& notes) = 0;
   /// Once they cannot be undone any more.
   virtual void on_outputs(const std::vector<NodeOutput::Told>& outputs) = 0;
-};
-
-/// Decides with which peers an instance may replicate.
-class PeerFilter {
- public:
-  virtual ~PeerFilter() = default;
-  /// As LinkReceiver::on_peer_greeted.
-  virtual void on_peer_greeted(PrincipalId peer, ByteView extensions) = 0;
-  /// Whether the node may step with this authentic statement.
-  virtual bool admit(const Arrived& arrived) = 0;
-  /// Why the peer's statements for the instance are dropped; null if they are not.
-  virtual const std::string* objection(PrincipalId peer, InstanceId instance) const = 0;
-};
-
-/// What one instance has added to its log, and what it would cost to replay.
-struct LogGrowth {
-  std::uint64_t appended_bytes = 0;
-  std::uint64_t snapshots = 0;
-  std::uint64_t snapshot_bytes = 0;  ///< Of the chunks of the last one.
-  Duration work{};                   ///< Spent in steps that applied entries.
 };
 
 struct DriverStatistics {
@@ -125,8 +107,6 @@ class Driver final : public LinkReceiver, private Chooser {
   /// The same for programs; without it nobody hears them.
   void attach(ProgramWatcher& watcher) { watcher_ = &watcher; }
   void attach(PeerFilter& filter) { filter_ = &filter; }
-  /// Null: all peers are admitted.
-  const PeerFilter* filter() const { return filter_; }
   /// Where health checks go, which are frames but no statements (apps/control/health/heartbeat.h).
   void attach_heartbeats(std::function<void(PrincipalId from, ByteView frame)> take) {
     take_heartbeat_ = std::move(take);

@@ -9,6 +9,7 @@
 #include <map>
 #include <utility>
 
+#include "apps/control/start/node_start.h"
 #include "apps/host/code/watchdog.h"
 #include "apps/host/guards/refinement_guard.h"
 #include "apps/host/node/node_runtime.h"
@@ -146,14 +147,9 @@ Host::Host(std::unique_ptr<State> state) : state_(std::move(state)) {}
 Host::~Host() = default;
 
 Result<std::unique_ptr<Host>> Host::open(HostOptions options) {
-  const bool allows_founding = options.tables->deployment.allow_founding;
-  if (options.forces_founding && !allows_founding) {
-    return Error{ErrorCode::Configuration,
-                 "--force-founding: expected a deployment that allows a new cluster, found "
-                 "[deployment] allow_founding = false"};
-  }
-  const Founding unforced = allows_founding ? Founding::ByMajority : Founding::Forbidden;
-  const Founding founding = options.forces_founding ? Founding::Forced : unforced;
+  const Result<Founding> founding =
+      founding_rule(options.tables->deployment.allow_founding, options.forces_founding);
+  if (!founding) return founding.error();
   if (options.owns_process) {
     raise_descriptor_limit();
     shrink_thread_stacks_if_limited();
@@ -183,7 +179,7 @@ Result<std::unique_ptr<Host>> Host::open(HostOptions options) {
          .nodes_in_process = state->options.nodes.size(),
          .reload = state->reload_from_nodes(),
          .restart = state->restart_from_nodes(),
-         .founding = founding,
+         .founding = *founding,
          .revisions = state->options.reload.revisions,
          .host_loop = &state->loop});
     if (!runtime) return runtime.error();

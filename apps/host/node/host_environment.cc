@@ -3,17 +3,10 @@
 
 #include <algorithm>
 
-#include "apps/host/os/log.h"
-
 namespace parley {
 
 bool HostEnvironment::rejects(PrincipalId peer, InstanceId instance) const {
   return parts_.driver.rejected_peers().contains(peer, instance, SteadyClock::now());
-}
-
-const std::string* HostEnvironment::code_objection(PrincipalId peer, InstanceId instance) const {
-  const PeerFilter* const filter = parts_.driver.filter();
-  return filter == nullptr ? nullptr : filter->objection(peer, instance);
 }
 
 StorageActivity HostEnvironment::storage() const {
@@ -22,11 +15,8 @@ StorageActivity HostEnvironment::storage() const {
           .is_syncing = parts_.driver.syncing(),
           .is_idle = parts_.driver.idle(),
           .has_failed = parts_.driver.has_failed(),
-          .awaited = reserve == nullptr ? nullptr : reserve->awaited()};
-}
-
-std::string HostEnvironment::directory() const {
-  return std::filesystem::path{tables().deployment.data_dir} / name(self());
+          .awaited = reserve == nullptr ? nullptr : reserve->awaited(),
+          .is_durable = parts_.stores.durable()};
 }
 
 bool HostEnvironment::has_noted(InstanceId instance, std::string_view ending) const {
@@ -36,15 +26,9 @@ bool HostEnvironment::has_noted(InstanceId instance, std::string_view ending) co
   });
 }
 
-void HostEnvironment::log(LogLevel level, const std::string& message) {
-  switch (level) {
-    case LogLevel::Info:
-      return log_info(name(self()), message);
-    case LogLevel::Warning:
-      return log_warning(name(self()), message);
-    case LogLevel::Error:
-      return log_error(name(self()), message);
-  }
+bool HostEnvironment::restart() {
+  if (parts_.restart) parts_.restart();
+  return parts_.restart != nullptr;
 }
 
 }  // namespace parley

@@ -4,42 +4,66 @@
 #pragma once
 
 #include "apps/control/node_environment.h"
+#include "apps/host/backup/backup_writer.h"
+#include "apps/host/code/call_monitor.h"
 #include "apps/host/links/links.h"
+#include "apps/host/node/disk_monitor.h"
 #include "apps/host/node/driver.h"
+#include "apps/host/node/host_log.h"
+#include "apps/host/node/store_scrubber.h"
 #include "apps/host/storage/stores.h"
 
 namespace parley {
 
-class HostEnvironment final : public NodeEnvironment {
+class HostEnvironment final : public NodeEnvironment, private HostLog {
  public:
   /// The references outlive the environment.
   struct Parts {
+    EventLoop& loop;
     ObjectService& service;
-    const Driver& driver;
+    Driver& driver;
     Links& links;
     const Stores& stores;
-    std::function<bool(InstanceId)> is_starting;
-    std::function<void(const Error&)> shut_down;
+    const CallMonitor& calls;
+    FilePath directory;
+    std::shared_ptr<revision::RevisionLoader> revisions;
+    std::function<void(dashboard::NodeReport&)> add_port_facts;
+    Task restart;  ///< May be empty.
   };
 
   explicit HostEnvironment(Parts parts)
-      : NodeEnvironment(parts.driver.node(), parts.service), parts_(std::move(parts)) {}
+      : NodeEnvironment(parts.driver.node(), parts.service),
+        HostLog(parts.directory.filename()),
+        parts_(std::move(parts)) {}
 
+  Greeter& greeter() override { return parts_.links.greeter(); }
+  void greet_again() override { parts_.links.greet_again(); }
   void dial(const PrincipalSet& peers) override { parts_.links.dial(peers); }
   bool is_linked(PrincipalId peer) const override { return parts_.links.linked(peer); }
   void send(PrincipalId peer, const Frame& frame) override { parts_.links.send(peer, frame); }
   void flush() override { parts_.links.flush(); }
   bool rejects(PrincipalId peer, InstanceId instance) const override;
-  const std::string* code_objection(PrincipalId peer, InstanceId instance) const override;
   StorageActivity storage() const override;
-  std::string directory() const override;
+  FilePath directory() const override { return parts_.directory; }
+  DiskMonitor& disk() override { return disk_; }
+  StoreInspector& store_inspector() override { return scrubber_; }
+  BackupQueue& backup_queue() override { return backups_ ? *backups_ : backups_.emplace(); }
+  revision::RevisionLoader* revision_loader() override { return parts_.revisions.get(); }
+  void add_port_facts(dashboard::NodeReport& report) const override {
+    parts_.add_port_facts(report);
+  }
+  void record_rejected_snapshot(InstanceId object) override {
+    parts_.calls.record_rejected_snapshot(object);
+  }
   bool has_noted(InstanceId instance, std::string_view ending) const override;
-  bool is_starting(InstanceId instance) const override { return parts_.is_starting(instance); }
-  void log(LogLevel level, const std::string& message) override;
-  void shut_down(const Error& reason) override { parts_.shut_down(reason); }
+  bool restart() override;
+  void shut_down(const Error& reason) override { parts_.driver.fail(reason); }
 
  private:
   Parts parts_;
+  DiskMonitor disk_{parts_.service, parts_.driver, parts_.stores};
+  StoreScrubber scrubber_{parts_.loop, parts_.stores};
+  std::optional<BackupWriter> backups_;  ///< Its thread starts with the first backup.
 };
 
 }  // namespace parley

@@ -9,21 +9,15 @@
 #include "apps/assembly/runners/runner_notes.h"
 #include "apps/control/health/failure_margin.h"
 #include "apps/control/health/node_health.h"
-#include "apps/host/backup/backup_monitor.h"
-#include "apps/host/code/object_codes.h"
 #include "apps/host/guards/program_guard.h"
 #include "apps/host/languages/languages.h"
 #include "apps/host/node/control_metrics.h"
 #include "apps/host/node/disk_monitor.h"
-#include "apps/host/node/divergence_guard.h"
-#include "apps/host/node/node_reporter.h"
 #include "apps/host/node/node_service.h"
 #include "apps/host/node/reload_status.h"
 #include "apps/host/node/service_host.h"
-#include "apps/host/node/store_scrubber.h"
 #include "apps/host/node/stored_proofs.h"
 #include "apps/host/os/metrics.h"
-#include "apps/host/revision/revision_service.h"
 #include "apps/service/key_count.h"
 #include "core/kernel/kernel_notes.h"
 #include "core/objects/engine_notes.h"
@@ -276,7 +270,6 @@ std::string NodeService::metrics() const {
   MetricsText out;
   add_information(out, tables_, self_, process_);
   add_control_metrics(out, control_, stores_);
-  if (codes_ != nullptr) codes_->add_metrics(out);
   add_steps(out, driver);
   out.gauge("parley_requests_pending", "Requests waiting for a reply.", {},
             static_cast<double>(driver_.requests_count()));
@@ -298,16 +291,11 @@ std::string NodeService::metrics() const {
   add_notes(out, tables_, self_, driver);
   add_links(out, tables_, self_, links_);
   add_peer_probes(out, tables_, health());
-  if (running_) add_object_figures(out, objects_.service(), health());
-  if (reporter_ != nullptr && reporter_->revisions() != nullptr)
-    reporter_->revisions()->add_metrics(out);
+  if (running()) add_object_figures(out, objects_.service(), health());
   if (client_port_ != nullptr) client_port_->add_metrics(out);
   objects_.add_metrics(out);
-  if (divergence_ != nullptr) divergence_->add_metrics(out);
   if (reloads_ != nullptr) reloads_->add_metrics(out);
-  if (disk_ != nullptr) disk_->add_metrics(out);
-  if (backup_ != nullptr) backup_->add_metrics(out);
-  if (scrubber_ != nullptr) scrubber_->add_metrics(out);
+  if (control_.disk() != nullptr) disk_->add_metrics(out, *control_.disk());
   if (proofs_ != nullptr) proofs_->add_metrics(out);
   out.process();
   return out.text();

@@ -13,15 +13,12 @@
 
 #include "apps/assembly/numbering.h"
 #include "apps/host/code/call_monitor.h"
-#include "apps/host/code/object_codes.h"
 #include "apps/host/deployment/secret_file.h"
 #include "apps/host/keys/certificate_files.h"
-#include "apps/host/node/disk_monitor.h"
-#include "apps/host/node/divergence_guard.h"
+#include "apps/host/node/host_environment.h"
 #include "apps/host/node/node_runtime.h"
 #include "apps/host/node/object_call.h"
 #include "apps/host/node/program_ports.h"
-#include "apps/host/node/store_scrubber.h"
 #include "apps/host/node/stored_proofs.h"
 #include "apps/host/os/log.h"
 #include "apps/service/resp_settings.h"
@@ -49,8 +46,8 @@ Result<NodeRuntime::ApplyReload> NodeRuntime::prepare_reload(const Deployment& d
     objects_->reload();
     // The default quota depends on the objects that the first call has started.
     if (!next.recovered.empty()) objects_->reload();
-    disk_->follow_instances();
-    divergence_->follow_instances();
+    environment_->disk().follow_instances();
+    control_->follow_service();
     for (const Task& part : parts) part();
     follow_client_port();
     after_reload();
@@ -59,27 +56,19 @@ Result<NodeRuntime::ApplyReload> NodeRuntime::prepare_reload(const Deployment& d
 
 void NodeRuntime::use_tables(const Reload& next) {
   if (driver_->has_failed()) return;
-  // Without a revision, only the handshake shows that a peer has added the same instances.
-  const bool has_grown = next.tables->deployment.revision == 0 &&
-                         next.tables->instances.size() > tables_.instances.size();
+  const bool has_grown = next.tables->instances.size() > tables_.instances.size();
   live_.follow(next.tables);
   current_ = {next.settings, next.tables, next.keys};
   links_->reload(next);
   calls_->add_instances(tables_);
   programs_->follow_tables();
-  const Result<bool> has_new_code =
-      codes_->follow_tables(next, stores_->durable() ? directory() : "");
-  if (!has_new_code) {
-    driver_->fail(has_new_code.error());
-    return finish(has_new_code.error());  // At once, because the kernel lacks the new instances.
+  if (const Status prepared = control_->prepare(next); !prepared) {
+    driver_->fail(prepared.error());
+    return finish(prepared);  // At once, because the kernel lacks the new instances.
   }
-  links_->announce(codes_->announcement());
-  if (has_grown || *has_new_code) links_->greet_again();
   driver_->reload(next);
   calls_->find_replicas();
-  codes_->start();
-  control_->follow_tables();
-  scrubber_->follow(*stores_);
+  control_->follow_kernel();
   links_->dial(companions());
   proofs_->on_keys();
   reload_status_.on_keys(*next.keys);

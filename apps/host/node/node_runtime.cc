@@ -3,19 +3,16 @@
 
 #include <utility>
 
-#include "apps/host/backup/backup_monitor.h"
-#include "apps/host/code/object_codes.h"
+#include "apps/control/backup/backup_monitor.h"
+#include "apps/control/code/object_codes.h"
 #include "apps/host/deployment/secret_file.h"
 #include "apps/host/keys/certificate_files.h"
-#include "apps/host/node/disk_monitor.h"
-#include "apps/host/node/divergence_guard.h"
 #include "apps/host/node/host_environment.h"
 #include "apps/host/node/node_reporter.h"
-#include "apps/host/node/store_scrubber.h"
 #include "apps/host/node/stored_proofs.h"
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"
-#include "apps/host/revision/revision_file.h"
+#include "apps/host/revision/revision_routes.h"
 #include "apps/host/revision/revision_service.h"
 #include "apps/service/resp_settings.h"
 #include "oracle/hierarchy/hierarchy_route.h"
@@ -89,27 +86,20 @@ Status NodeRuntime::open_parts() {
   driver_->attach(*links_);
   driver_->attach_heartbeats([this](PrincipalId from, ByteView frame) {
     if (client_port_ != nullptr && client_port_->on_frame(from, frame)) return;
-    if (revisions_ != nullptr && revisions_->on_frame(from, frame)) return;
     if (!reporter_->on_frame(from, frame)) control_->on_frame(from, frame);
   });
   objects_ =
       std::make_unique<ServiceHost>(loop_, tables_, setup_.self, *driver_, setup_.nodes_in_process);
-  environment_ = std::make_unique<HostEnvironment>(HostEnvironment::Parts{
-      objects_->service(), *driver_, *links_, *stores_,
-      [this](InstanceId id) { return revisions_ != nullptr && revisions_->is_starting(id); },
-      [this](const Error& error) { finish(error); }});
-  control_ = std::make_unique<NodeControl>(*environment_);
+  if (Status prepared = open_control(); !prepared) return prepared;
   service_ =
       std::make_unique<NodeService>(*objects_, *driver_, *links_, *stores_, *control_, process_);
   service_->tell_of(reload_status_);
   programs_ = std::make_unique<ProgramPorts>(tables_, setup_.self, *driver_, loop_);
   driver_->attach(*programs_);
   service_->serve(*programs_);
-  reporter_ = std::make_unique<NodeReporter>(
-      NodeReporter::Parts{loop_, tables_, setup_.self, *driver_, *links_, control_->health(),
-                          *service_, objects_->service(), process_});
+  reporter_ = std::make_unique<NodeReporter>(NodeReporter::Parts{
+      loop_, tables_, setup_.self, *driver_, *links_, control_->status(), process_});
   service_->serve(*reporter_);
-  if (Status supervised = supervise_plugins(); !supervised) return supervised;
   if (Status listening = links_->listen(); !listening) return listening;
   // Posted before anybody can ask anything of this node.
   loop_.post([this] { boot(std::exchange(recovered_, {})); });
@@ -117,25 +107,24 @@ Status NodeRuntime::open_parts() {
   return open_http();
 }
 
-/// Opens the parts that may keep an object out of service.
-Status NodeRuntime::supervise_plugins() {
-  const Task restart = [this] { setup_.restart(process_.config_hash); };
-  divergence_ = std::make_unique<DivergenceGuard>(
-      DivergenceGuard::Parts{loop_, *driver_, objects_->service(), control_->health(), directory(),
-                             setup_.restart ? restart : Task{}});
-  divergence_->prepare(recovered_);
-  service_->serve(*divergence_);
+Status NodeRuntime::open_control() {
   calls_ = std::make_unique<CallMonitor>(*driver_, directory());
-  calls_->suspend_faulty(recovered_);
   loop_.prepare_standby([this] { calls_->enter_thread(); });
-  codes_ = std::make_unique<ObjectCodes>(
-      ObjectCodes::Parts{loop_, *driver_, objects_->service(), *calls_},
-      stores_->durable() ? directory() : "");
-  calls_->attach(*codes_);
-  driver_->attach(*codes_);
-  links_->announce(codes_->announcement());
-  service_->serve(*codes_);
-  return codes_->open(recovered_);
+  std::shared_ptr<revision::RevisionService> revisions;
+  if (setup_.revisions != nullptr) {
+    revisions = std::make_shared<revision::RevisionService>(revision::RevisionService::Parts{
+        loop_, *setup_.host_loop, *setup_.revisions, setup_.reload});
+  }
+  const Task restart = [this] { setup_.restart(process_.config_hash); };
+  environment_ = std::make_unique<HostEnvironment>(HostEnvironment::Parts{
+      loop_, objects_->service(), *driver_, *links_, *stores_, *calls_, local_file(directory()),
+      revisions, [this](dashboard::NodeReport& report) { reporter_->add_port_facts(report); },
+      setup_.restart ? restart : Task{}});
+  control_ = std::make_unique<NodeControl>(*environment_);
+  calls_->attach(control_->codes());
+  driver_->attach(control_->codes());
+  calls_->suspend_faulty(recovered_);
+  return control_->prepare(recovered_);
 }
 
 /// A node needs neither its socket nor the password to replicate, so it starts without them.
@@ -151,8 +140,8 @@ Status NodeRuntime::open_http() {
         if (setup_.reload && (request.path == "/reload" || request.path == "/reload/keys")) {
           return serve_reload(request, std::move(respond));
         }
-        if (revisions_ != nullptr && request.path.starts_with("/revision")) {
-          return revisions_->serve(request, respond);
+        if (control_->revisions() != nullptr && request.path.starts_with("/revision")) {
+          return serve_revision(*control_->revisions(), *environment_, request, respond);
         }
         service_->handle_trusted(request, std::move(respond));
       });
@@ -219,47 +208,19 @@ void NodeRuntime::boot(Boot boot) {
   boot.background_writes = stores_->durable();  // Otherwise a write is done within its step.
   driver_->boot(boot);
   calls_->on_tick();
-  codes_->start();
+  control_->follow_kernel();
   if (driver_->has_failed()) return;
   log_instance_numbers();
-  watch_stored_data();
+  proofs_ = std::make_shared<StoredProofs>(loop_, driver_->node());
+  service_->tell_of(*proofs_);
   links_->dial(companions());
   objects_->start();
-  disk_ = std::make_shared<DiskMonitor>(objects_->service(), *driver_, *stores_);
-  service_->tell_of(*disk_);
-  service_->set_running(true);
-  control_->start();
-  divergence_->start();
-  backup_ = std::make_shared<BackupMonitor>(objects_->service(), control_->health());
-  service_->tell_of(*backup_);
-  reporter_->tell_of(*backup_);
-  if (const Status follows = follow_revisions(); !follows) return finish(follows);
+  environment_->disk().follow_instances();
+  service_->tell_of(environment_->disk());
+  if (const Status started = control_->start(); !started) return finish(started);
   reporter_->start(client_port_.get());
   tick_.start_after(tick_interval);
   setup_.ready();
-}
-
-Status NodeRuntime::follow_revisions() {
-  if (setup_.revisions == nullptr) return {};
-  Result<revision::RegistryState> stored = revision::read_revision_file(directory());
-  if (!stored) return stored.error();
-  revisions_ = std::make_shared<revision::RevisionService>(
-      revision::RevisionService::Parts{loop_, *setup_.host_loop, objects_->service(), *links_,
-                                       *setup_.revisions, setup_.reload,
-                                       control_->health().progress(), directory()},
-      std::move(*stored));
-  reporter_->tell_of(*revisions_);
-  return {};
-}
-
-void NodeRuntime::watch_stored_data() {
-  scrubber_ = std::make_shared<StoreScrubber>(loop_, tables_, *driver_, *stores_,
-                                              [this](const Error& error) { finish(error); });
-  scrubber_->start();
-  service_->tell_of(*scrubber_);
-  reporter_->tell_of(*scrubber_);
-  proofs_ = std::make_shared<StoredProofs>(loop_, driver_->node());
-  service_->tell_of(*proofs_);
 }
 
 /// Whom it will surely have something to say to. Who only hosts an object talks to its members,
@@ -290,10 +251,7 @@ void NodeRuntime::begin_stop() {
   if (std::exchange(stopping_, true)) return;
   log_info(name(), "stopping");
   stop_began_ = SteadyClock::now();
-  service_->set_running(false);
   control_->begin_stop();
-  divergence_->stop();
-  if (disk_ != nullptr) disk_->stop();
   http_->stop_listening();
   admin_->stop_listening();
   programs_->answer_all();
@@ -321,7 +279,7 @@ void NodeRuntime::continue_stop() {
 
 void NodeRuntime::finish(const Status& status) {
   if (std::exchange(finished_, true)) return;
-  if (backup_ != nullptr) backup_->stop();
+  control_->backups().stop();
   if (trace_ != nullptr) trace_->flush();
   if (stores_->reserve() != nullptr) stores_->reserve()->stop_waiting();
   loop_.stop();

@@ -27,6 +27,7 @@
 namespace parley {
 
 class CallMonitor;
+class HostEnvironment;
 class NodeReporter;
 
 class NodeRuntime {
@@ -92,17 +93,15 @@ class NodeRuntime {
  private:
   explicit NodeRuntime(Setup setup);
   Status open_parts();
-  Status supervise_plugins();
+  Status open_control();
   Status open_client_port();
   Status open_http();
   void use_password(const Result<std::string>& password);
   void after_reload();
-  Status follow_revisions();
   void follow_client_port();
   void log_instance_numbers() const;
   void serve_reload(const HttpRequest& request, HttpListener::Respond respond);
   void boot(Boot boot);
-  void watch_stored_data();
   void begin_stop();
   void continue_stop();
   void finish(const Status& status);
@@ -134,19 +133,13 @@ class NodeRuntime {
   Boot recovered_;
   std::unique_ptr<Driver> driver_;
   std::unique_ptr<CallMonitor> calls_;
-  std::unique_ptr<ObjectCodes> codes_;
   std::unique_ptr<Links> links_;
   std::unique_ptr<ProgramPorts> programs_;
-  std::shared_ptr<StoreScrubber> scrubber_;
   std::shared_ptr<StoredProofs> proofs_;
   std::unique_ptr<ServiceHost> objects_;
-  std::unique_ptr<NodeEnvironment> environment_;
+  std::unique_ptr<HostEnvironment> environment_;
   std::unique_ptr<NodeControl> control_;
-  std::shared_ptr<DiskMonitor> disk_;
-  std::shared_ptr<BackupMonitor> backup_;
-  std::unique_ptr<DivergenceGuard> divergence_;
   std::unique_ptr<NodeService> service_;
-  std::shared_ptr<revision::RevisionService> revisions_;
   std::unique_ptr<NodeReporter> reporter_;
   std::unique_ptr<HttpListener> http_;
   std::unique_ptr<AdminSocket> admin_socket_;  // Removed before the stores release their lock.

@@ -4,14 +4,14 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/control/repair/divergence_guard.h"
 #include "apps/host/admin/http_password.h"
-#include "apps/host/code/object_codes.h"
 #include "apps/host/dashboard/page_files.h"
 #include "apps/host/keys/secrets.h"
 #include "apps/host/node/disk_monitor.h"
-#include "apps/host/node/divergence_guard.h"
 #include "apps/host/node/node_reporter.h"
 #include "apps/host/node/object_call.h"
+#include "apps/host/node/object_freeze.h"
 #include "apps/host/node/object_state.h"
 #include "apps/host/node/object_verify.h"
 #include "apps/host/node/state_exports.h"
@@ -125,7 +125,22 @@ std::optional<HttpResponse> NodeService::refusal_of(const HttpRequest& request,
                                (request.authorization.empty() ? "none" : "a wrong one"));
 }
 
+HttpListener::Respond NodeService::naming_conditions(HttpListener::Respond respond) const {
+  return [this, answer = std::move(respond)](HttpResponse response) {
+    if (response.status < 503) return answer(std::move(response));
+    std::string names;
+    for (const dashboard::ConditionView& each : control_.status().conditions()) {
+      if (each.effect != effect_name(ConditionEffect::Warning) &&
+          names.find(each.name) == std::string::npos)
+        names += (names.empty() ? "" : ", ") + each.name;
+    }
+    if (!names.empty()) response.headers.push_back({"Parley-Conditions", names});
+    answer(std::move(response));
+  };
+}
+
 void NodeService::handle_trusted(const HttpRequest& request, HttpListener::Respond respond) {
+  respond = naming_conditions(std::move(respond));
   const std::string_view path = request.path;
   if (path.starts_with(programs_prefix)) {
     return serve_program(request, path.substr(programs_prefix.size()), std::move(respond));
@@ -162,7 +177,8 @@ HttpResponse NodeService::readiness(std::string_view query) const {
   }
   const std::string because = unready_because(only);
   if (!because.empty()) return {.status = 503, .body = because + "\n"};
-  const std::string full = disk_ == nullptr ? "" : disk_->writes_refused_because(only);
+  const std::string full =
+      control_.disk() == nullptr ? "" : control_.disk()->writes_refused_because(only);
   if (full.empty()) return {.body = "ready\n"};
   // A load balancer must still pass the deletes that end the shortage.
   return {.status = query == "writes" ? 503 : 200,
@@ -194,9 +210,9 @@ void NodeService::serve_object(const HttpRequest& request, std::string_view rest
   if (!instance->hosts.contains(self_)) {
     return respond(json_failure(404, "this node does not host the object"));
   }
-  if (!running_) return respond(json_failure(503, "the node is stopping; nothing was done"));
+  if (!running()) return respond(json_failure(503, "the node is stopping; nothing was done"));
   if (what == "rebuild") {
-    const Status begun = divergence_->rebuild(instance->id);
+    const Status begun = control_.divergence().rebuild(instance->id);
     return respond(begun ? HttpResponse{.content_type = "application/json", .body = "{}\n"}
                          : json_failure(400, begun.error().message));
   }
@@ -205,7 +221,9 @@ void NodeService::serve_object(const HttpRequest& request, std::string_view rest
   }
   if (what == "verify") return serve_verify(objects_.service(), instance->id, std::move(respond));
   if (port) return call_object(*instance, *port, request, std::move(respond));
-  if (what == "code") return codes_->serve(instance->id, request.body, std::move(respond));
+  if (what == "code")
+    return serve_freeze(control_.codes(), objects_.service(), instance->id, request.body,
+                        std::move(respond));
   if (what == "members") return serve_members(*instance, request, std::move(respond));
   serve_state(*instance, request, std::move(respond));
 }
@@ -224,8 +242,8 @@ void NodeService::serve_program(const HttpRequest& request, std::string_view res
   if (instance->role_of(self_) == nullptr) {
     return respond(json_failure(404, "this node plays no role in the program"));
   }
-  if (!running_) return respond(json_failure(503, "the node is stopping; nothing was done"));
-  if (submits && disk_->lacks_room_for(instance->id)) {
+  if (!running()) return respond(json_failure(503, "the node is stopping; nothing was done"));
+  if (submits && control_.disk()->lacks_room_for(instance->id)) {
     const std::string& node = tables_.deployment.principals[self_.value].name;
     return respond(json_failure(507, no_space_error(node, request.body.size())));
   }

@@ -9,7 +9,7 @@
 //   GET  /readyz                  apps/control/health/node_health.h
 //   POST /objects/NAME/CALL       object_call.h
 //        /objects/NAME/members    object_members.h
-//        /objects/NAME/code       apps/host/code/object_codes.h
+//        /objects/NAME/code       object_freeze.h
 //        /objects/NAME/state      object_state.h
 //   POST /objects/NAME/verify     object_verify.h
 //   POST /objects/NAME/rebuild    divergence_guard.h
@@ -36,16 +36,12 @@
 
 namespace parley {
 
-class BackupMonitor;
 class DiskMonitor;
-class DivergenceGuard;
 class NodeReporter;
-class ObjectCodes;
 class ReloadStatus;
 class StateExports;
 class StoredProofs;
 class Stores;
-class StoreScrubber;
 
 /// Only `config_hash` changes while the process runs, by a reload.
 struct ProcessFacts {
@@ -74,37 +70,28 @@ class NodeService {
   void handle_trusted(const HttpRequest& request, HttpListener::Respond respond);
   /// `handle` asks for this password from now on. An empty one admits no caller, and nullopt all.
   void require_password(std::optional<std::string> password) { password_ = std::move(password); }
-  /// Effect: the node has booted, or is about to stop.
-  void set_running(bool running) { running_ = running; }
-  bool running() const { return running_; }
+  bool running() const { return control_.is_running(); }
   /// Effect: the port's metrics are told with the node's. It outlives this.
   void tell_of(const ClientPort& port) { client_port_ = &port; }
   void tell_of(const ReloadStatus& reloads) { reloads_ = &reloads; }
-  void tell_of(const StoreScrubber& scrubber) { scrubber_ = &scrubber; }
   void tell_of(StoredProofs& proofs) { proofs_ = &proofs; }
-  void tell_of(const BackupMonitor& backup) { backup_ = &backup; }
   void tell_of(const DiskMonitor& disk) { disk_ = &disk; }
-  /// Null before the node has booted.
-  const DiskMonitor* disk() const { return disk_; }
 
   /// Effect: they are served, too. They outlive this.
   void serve(ProgramPorts& programs) { programs_ = &programs; }
-  void serve(DivergenceGuard& divergence) { divergence_ = &divergence; }
   void serve(NodeReporter& reporter) { reporter_ = &reporter; }
-  void serve(ObjectCodes& codes) { codes_ = &codes; }
-  const ObjectCodes* codes() const { return codes_; }
 
   /// Why the node cannot serve; empty when it can.
   /// With `only`, the other instances do not count.
   std::string unready_because(std::optional<InstanceId> only = std::nullopt) const {
     return control_.unready_because(only);
   }
-  Conditions conditions() const { return control_.conditions(); }
   const NodeHealth& health() const { return control_.health(); }
   std::string metrics() const;
 
  private:
   std::optional<HttpResponse> refusal_of(const HttpRequest& request, bool loopback) const;
+  HttpListener::Respond naming_conditions(HttpListener::Respond respond) const;
   HttpResponse readiness(std::string_view query) const;
   void serve_object(const HttpRequest& request, std::string_view rest,
                     HttpListener::Respond respond);
@@ -128,17 +115,12 @@ class NodeService {
   std::optional<std::string> password_;
   ObjectMembers members_;
   std::shared_ptr<StateExports> exports_;  ///< Null before the first export.
-  bool running_ = false;
   const ClientPort* client_port_ = nullptr;
-  const StoreScrubber* scrubber_ = nullptr;
-  const BackupMonitor* backup_ = nullptr;
   const DiskMonitor* disk_ = nullptr;
   StoredProofs* proofs_ = nullptr;
   const ReloadStatus* reloads_ = nullptr;
-  DivergenceGuard* divergence_ = nullptr;
   ProgramPorts* programs_ = nullptr;
   NodeReporter* reporter_ = nullptr;
-  ObjectCodes* codes_ = nullptr;
 };
 
 }  // namespace parley

@@ -11,7 +11,7 @@
 #include "apps/host/keys/proof_keys.h"
 #include "apps/host/node/node_runtime.h"
 #include "apps/host/os/log.h"
-#include "apps/host/storage/cluster_record.h"
+#include "apps/host/storage/local_record.h"
 
 namespace parley {
 namespace {
@@ -82,7 +82,7 @@ Result<Reload> with_keys(const std::shared_ptr<const Tables>& tables, PrincipalI
   const Deployment& deployment = tables->deployment;
   const auto directory =
       std::filesystem::path{deployment.data_dir} / deployment.principals[node.value].name;
-  if (Status own = check_directory(directory, cluster_record(*tables, node)); !own) {
+  if (Status own = check_directory(local_file(directory), cluster_record(*tables, node)); !own) {
     return own.error();
   }
   if (Status same = check_store_settings(*tables, node); !same) return same.error();

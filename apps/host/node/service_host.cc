@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "apps/host/node/memory_reclaimer.h"
+#include "apps/host/os/copy_guard.h"
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"
 #include "apps/host/os/memory_limits.h"
@@ -95,6 +96,13 @@ std::uint64_t ServiceHost::derived_quota() const {
   sharing.nodes_in_process = std::min<std::uint64_t>(nodes_in_process_, sharing.in_process);
   sharing.nodes_on_machine = std::max<std::uint64_t>(neighbours.size(), sharing.nodes_in_process);
   return sharing.in_process == 0 ? 0 : default_memory_quota(read_memory_limits(), sharing);
+}
+
+std::function<bool()> ServiceHost::watch_copies(InstanceId object) {
+  const ObjectStatus status = service_.status(object);
+  return [guard = CopyGuard{status.memory_quota, status.memory_used.value_or(0)}] {
+    return guard.is_exceeded();
+  };
 }
 
 void ServiceHost::on_supervised(const ReplicaSupervisor& supervisor) {

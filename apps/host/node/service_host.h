@@ -63,6 +63,7 @@ class ServiceHost final : private ServiceDriver {
     driver_.request(instance, port, value, timeout, std::move(answer));
   }
   void on_supervised(const ReplicaSupervisor& supervisor) override;
+  std::function<bool()> watch_copies(InstanceId object) override;
 
   std::uint64_t derived_quota() const;
   void log_clock_changes(const ReplicaSupervisor& supervisor, Logged& logged) const;

@@ -12,6 +12,7 @@ namespace parley {
 namespace {
 
 constexpr std::ptrdiff_t shared_exports_max = 4;
+constexpr Duration export_poll_interval = 10ms;
 constexpr Duration export_wait_max = 10s;
 
 HttpResponse export_refusal(std::string_view kind, std::string_view error) {
@@ -40,36 +41,44 @@ HttpResponse capture_failure(StateCapture::Progress progress) {
 class StateExports::Export final : public HttpBodyStream,
                                    public std::enable_shared_from_this<Export> {
  public:
-  Export(ServiceDriver& driver, const Request& request, const SessionObject& state)
-      : driver_(driver),
+  Export(ObjectService& objects, const Request& request, const SessionObject& state)
+      : node_(objects.tables().deployment.principals[objects.self().value].name),
+        job_(objects.background()),
         object_(request.object),
         respond_(request.respond),
-        parts_(std::in_place, state, request.is_foreign) {}
+        parts_(std::in_place, state, request.is_foreign) {
+    job_.pin(object_, [this] {
+      cancel(
+          "an export was ended, because the data that clients have changed since it began takes "
+          "too much memory");
+    });
+  }
 
   InstanceId object() const { return object_; }
+  bool is_cancelled() const { return !parts_; }
   bool is_measuring() const { return respond_ != nullptr; }
 
   void measure() {
     if (!parts_) return;
-    if (parts_->measure_part()) {
-      return driver_.post([weak = weak_from_this()] {
-        if (const std::shared_ptr<Export> self = weak.lock()) self->measure();
-      });
-    }
+    if (parts_->measure_part()) return job_.request(Urgency::Awaited, [this] { measure(); });
     size_ = parts_->size();
     std::exchange(respond_, nullptr)(
         {.content_type = "application/octet-stream", .body = {}, .stream = shared_from_this()});
   }
-  void cancel(std::string_view why) {
+  void cancel(const std::string& why) {
+    log_warning(node_, why);
+    job_.unpin();
     parts_.reset();
     if (is_measuring()) std::exchange(respond_, nullptr)(json_failure(503, why));
   }
 
   std::uint64_t size() const override { return size_; }
+  void await_turn(const std::function<void()>& go) override { job_.request(Urgency::Awaited, go); }
   std::string_view next_part() override { return text_of(parts_ ? parts_->next() : ByteView{}); }
 
  private:
-  ServiceDriver& driver_;
+  std::string node_;
+  BackgroundJob job_;
   InstanceId object_;
   HttpListener::Respond respond_;
   std::optional<ExportParts> parts_;
@@ -95,28 +104,19 @@ void StateExports::serve(InstanceId object, std::string_view query, HttpListener
 void StateExports::poll() {
   review_running();
   while (!waiting_.empty() && advance(waiting_.front())) waiting_.pop_front();
-  if (!waiting_.empty() || !running_.empty()) timer_->start_after(CopyGuard::poll_interval);
+  if (!waiting_.empty() || !running_.empty()) timer_->start_after(export_poll_interval);
 }
 
 void StateExports::review_running() {
   std::erase_if(running_, [&](const std::shared_ptr<Export>& each) {
     // The connection is the only other owner.
     if (!each->is_measuring() && each.use_count() == 1) return true;
-    const bool is_exceeded = guards_.at(each->object()).is_exceeded();
+    if (each->is_cancelled()) return true;
     // The copy outlives an instance that was deleted after a handover.
     const bool is_deleted = objects_.tables().instance(each->object()) == nullptr;
-    if (!is_exceeded && (is_deleted || objects_.driver().suspension(each->object()) == nullptr))
-      return false;
-    const char* const why =
-        is_exceeded ? "an export was ended, because the data that clients have changed since it "
-                      "began takes too much memory"
-                    : "an export was ended, because its object is suspended on this node";
-    log_warning(objects_.tables().deployment.principals[objects_.self().value].name, why);
-    each->cancel(why);
+    if (is_deleted || objects_.driver().suspension(each->object()) == nullptr) return false;
+    each->cancel("an export was ended, because its object is suspended on this node");
     return true;
-  });
-  std::erase_if(guards_, [&](const auto& guard) {
-    return std::ranges::count(running_, guard.first, &Export::object) == 0;
   });
 }
 
@@ -153,11 +153,9 @@ bool StateExports::advance(Request& request) {
     request.respond(capture_failure(progress));
     return true;
   }
-  running_.push_back(std::make_shared<Export>(driver, request, capture_->state()));
+  running_.push_back(std::make_shared<Export>(objects_, request, capture_->state()));
   capture_.reset();
   running_.back()->measure();
-  const ObjectStatus status = objects_.status(request.object);
-  guards_.try_emplace(request.object, status.memory_quota, status.memory_used.value_or(0));
   return true;
 }
 

@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Serves GET /objects/NAME/state, with an optional query `format=NAME` for the file format of a
-// ConvertibleObject. Each export is streamed from a clone of this node's replica, one part per turn
-// of the event loop. Only a few run at a time, and all of them end if their clones take too much
-// memory. Belongs to the node's thread.
+// ConvertibleObject. Each export is streamed from a clone of this node's replica, one part per
+// slice of background work. Only a few run at a time, and all of them end if their clones take too
+// much memory. Belongs to the node's thread.
 #pragma once
 
 #include <deque>
@@ -11,9 +11,7 @@
 #include <optional>
 #include <vector>
 
-#include <map>
 #include "apps/host/http/http_listener.h"
-#include "apps/host/os/copy_guard.h"
 #include "apps/service/transfer/state_capture.h"
 
 namespace parley {
@@ -43,7 +41,6 @@ class StateExports {
   std::deque<Request> waiting_;
   std::optional<StateCapture> capture_;  ///< For the first request.
   std::vector<std::shared_ptr<Export>> running_;
-  std::map<InstanceId, CopyGuard> guards_;  ///< Since the object's oldest running export began.
   std::unique_ptr<ServiceDriver::Timer> timer_;
 };
 

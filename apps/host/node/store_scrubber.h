@@ -1,77 +1,54 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Checks a running node's stores on a thread of its own. Every second it looks for missing files,
-// and when a pass is due it reads all files at `[check] scrub_rate`. A damaged store is rewritten
-// from memory (apps/host/storage/repairable_store.h), for which the objects write checkpoints.
+// Reads and rewrites a running node's stores (apps/host/storage/repairable_store.h) for its
+// StoreChecks, on a thread of its own. The answers arrive on the node's loop.
 #pragma once
 
-#include <atomic>
 #include <condition_variable>
 #include <deque>
-#include <functional>
 #include <mutex>
 #include <thread>
 
-#include "apps/control/repair/scrub_schedule.h"
-#include "apps/host/node/driver.h"
-#include "apps/host/os/metrics.h"
-#include "apps/host/storage/record_keeper.h"
+#include "apps/control/repair/store_checks.h"
+#include "apps/host/os/event_loop.h"
 #include "apps/host/storage/stores.h"
 
 namespace parley {
 
-class StoreScrubber {
+class StoreScrubber final : public StoreInspector {
  public:
-  /// The references outlive it. `failed` is called on the loop if a store can take no more writes.
-  StoreScrubber(EventLoop& loop, const Tables& tables, Driver& driver, const Stores& stores,
-                std::function<void(const Error&)> failed);
+  /// The references outlive it.
+  StoreScrubber(EventLoop& loop, const Stores& stores) : loop_(loop), stores_(stores) {}
 
-  /// Precondition: the node has booted.
-  void start();
-  /// Takes in the stores that a reload has opened.
-  void follow(const Stores& stores);
-  bool has_damage() const;
-  void add_metrics(MetricsText& out) const;
+  std::vector<std::string> names() const override;
+  void find_missing_file(std::size_t store, Done<Result<std::string>> done) override;
+  void scrub(std::size_t store, std::uint64_t bytes, Done<Slice> done) override;
+  void abandon_scrub() override;
+  void begin_repair(std::size_t store, Done<Result<std::vector<InstanceId>>> done) override;
+  void finish_repair(std::size_t store, Done<Result<std::string>> done) override;
 
  private:
-  struct Watched {
-    RepairableStore* store = nullptr;
-    bool repairing = false;
-    SteadyClock::time_point repair_at{};
-    Duration backoff = 1s;
-    ScrubSchedule schedule{};
-    // The node's thread reads these.
-    std::atomic<bool> damaged = false;
-    std::atomic<std::uint64_t> bytes = 0;
-    std::atomic<std::uint64_t> passes = 0;
-    std::atomic<std::uint64_t> repairs = 0;
-  };
-
-  // On the node's thread.
-  void on_tick();
-  void request_checkpoint(InstanceId instance);
+  void enqueue(Task task);
 
   // On the scrubber's thread.
-  void run();
-  bool pause(Duration time);
-  bool watch(Watched& watched);
-  void scrub(Watched& watched);
-  void on_damage(Watched& watched, const std::string& damage) const;
-  Status advance_repair(Watched& watched);
+  bool run_next();
+  void run_pass(const StoreScrub& job);
+  template <class Value>
+  void answer(const Done<Value>& done, const std::type_identity_t<Value>& result) {
+    loop_.post([done, result] { done(result); });
+  }
+  RepairableStore& store_at(std::size_t position) const { return *stores_.repairable()[position]; }
 
   EventLoop& loop_;
-  const Tables& tables_;
-  Driver& driver_;
-  const std::string node_;
-  std::function<void(const Error&)> failed_;
-  RecordKeeper record_;
-  LoopTimer tick_;
-  std::deque<Watched> stores_;
-  std::atomic<std::uint64_t> rate_ = 0;
-  SteadyClock::time_point watch_at_{};
-  bool has_ended_ = false;
+  const Stores& stores_;
+  std::mutex mutex_;
+  std::condition_variable_any wake_;
+  std::deque<Task> tasks_;
   std::stop_token stop_;
-  std::jthread thread_;  // Joined first.
+  bool is_in_pass_ = false;
+  std::uint64_t slice_bytes_ = 0;
+  Done<Slice> slice_done_;  ///< Empty between two slices.
+  std::jthread thread_;     // Joined first.
 };
 
 }  // namespace parley

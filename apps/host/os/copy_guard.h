@@ -5,7 +5,6 @@
 // of the whole process, so the clones of snapshots and comparisons count too, for any object.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 
 namespace parley {
@@ -21,8 +20,6 @@ bool has_memory_for(std::uint64_t state_bytes);
 
 class CopyGuard {
  public:
-  static constexpr std::chrono::milliseconds poll_interval{10};
-
   /// Starts to watch this process. `quota` is 0 if the object has none.
   CopyGuard(std::uint64_t quota, std::uint64_t used);
   CopyGuard(std::uint64_t quota, std::uint64_t used, ProcessMemory start, ProcessMemory limit);

@@ -11,18 +11,12 @@
 #include <string_view>
 #include <vector>
 
+#include "apps/text/recent_event.h"
+
 namespace parley {
 
 inline constexpr std::size_t recent_events_max = 50;
 inline constexpr std::size_t event_text_size_max = 400;
-
-struct RecentEvent {
-  std::int64_t time_ms = 0;  ///< The wall clock, since the Unix epoch.
-  std::string source{};      ///< A node's name, or a part of the process.
-  std::string level{};       ///< "info", "warning" or "error".
-  std::string text{};
-  friend bool operator==(const RecentEvent&, const RecentEvent&) = default;
-};
 
 /// Keeps the first line of `message`, shortened if necessary. Any thread.
 void record_event(std::string_view source, std::string_view level, std::string_view message);

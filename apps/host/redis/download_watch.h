@@ -10,26 +10,27 @@
 #include <utility>
 #include <vector>
 
-#include "apps/host/os/copy_guard.h"
 #include "apps/host/os/log.h"
 #include "apps/host/redis/connection.h"
+#include "apps/service/background_work.h"
 
 namespace parley::resp {
 
 class DownloadWatch {
  public:
-  DownloadWatch(EventLoop& loop, std::string node)
-      : node_(std::move(node)), timer_(loop, [this] { poll(); }) {}
+  DownloadWatch(EventLoop& loop, std::string node, BackgroundWork& background)
+      : node_(std::move(node)), job_(background), timer_(loop, [this] { poll(false); }) {}
 
-  void add(const std::shared_ptr<Connection>& connection, const ObjectStatus& object) {
-    if (!guard_) guard_.emplace(object.memory_quota, object.memory_used.value_or(0));
+  void add(const std::shared_ptr<Connection>& connection, InstanceId object) {
+    if (connections_.empty()) job_.pin(object, [this] { poll(true); });
     connections_.push_back(connection);
-    timer_.start_after(CopyGuard::poll_interval);
+    timer_.start_after(poll_interval);
   }
 
  private:
-  void poll() {
-    const bool is_exceeded = guard_ && guard_->is_exceeded();
+  static constexpr Duration poll_interval = 10ms;
+
+  void poll(bool is_exceeded) {
     std::erase_if(connections_, [&](const std::weak_ptr<Connection>& each) {
       const std::shared_ptr<Connection> connection = each.lock();
       if (connection == nullptr || !connection->session().downloads()) return true;
@@ -40,12 +41,12 @@ class DownloadWatch {
       connection->disconnect();
       return true;
     });
-    if (connections_.empty()) return guard_.reset();
-    timer_.start_after(CopyGuard::poll_interval);
+    if (connections_.empty()) return job_.unpin();
+    timer_.start_after(poll_interval);
   }
 
   std::string node_;
-  std::optional<CopyGuard> guard_;  ///< Since the oldest download began.
+  BackgroundJob job_;
   std::vector<std::weak_ptr<Connection>> connections_;
   LoopTimer timer_;
 };

@@ -226,7 +226,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
     });
   }
   void on_download(const std::shared_ptr<Connection>& connection) override {
-    downloads_.add(connection, parts_.objects.status(facts_.instance));
+    downloads_.add(connection, parts_.objects.serving(facts_.instance));
   }
   void on_gone(const Connection& connection) override { connections_.erase(connection.id()); }
   const TlsIdentity* tls() const override { return tls_.get(); }
@@ -292,7 +292,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
   ClientMemory memory_{lowest_memory_limit()};
   LoopTimer memory_timer_{parts_.loop, [this] { follow_stored_data(); }};
   ClientBuffers buffers_;
-  DownloadWatch downloads_{parts_.loop, facts_.node};
+  DownloadWatch downloads_{parts_.loop, facts_.node, parts_.objects.background()};
   Acceptor acceptor_;
   SteadyClock::time_point started_ = SteadyClock::now();
   std::uint64_t last_id_ = parts_.self.value * client_ids_per_node;

@@ -1,18 +1,19 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/revision/revision_fetch.h"
 
-#include "apps/control/revision/registry.h"
+#include "apps/control/revision/registry_frames.h"
+#include "apps/control/start/cluster_join.h"
 #include "apps/host/keys/certificate_files.h"
 #include "apps/host/keys/load_keys.h"
+#include "apps/host/links/links.h"
 #include "apps/host/os/entropy.h"
-#include "apps/host/revision/registry_frames.h"
 
 namespace parley::revision {
 namespace {
 
-class RevisionFetch final : public LinkReceiver {
+class FetchingLinks final : public LinkReceiver {
  public:
-  RevisionFetch(const Tables& tables, const Keys& keys, PrincipalId self)
+  FetchingLinks(const Tables& tables, const Keys& keys, PrincipalId self)
       : deployment_(tables.deployment),
         self_(self),
         links_(loop_, tables, keys, self, random_number(), *this),
@@ -27,30 +28,24 @@ class RevisionFetch final : public LinkReceiver {
     deadline.start_after(patience);
     timer_.start_after(0ms);
     loop_.run();
-    return is_complete() ? registry_.decided() : nullptr;
+    return fetch_.result();
   }
 
  private:
-  bool is_complete() const {
-    const SharedRevision& found = registry_.decided();
-    return found != nullptr && found->number >= deployment_.revision &&
-           found->node(deployment_.principals[self_.value].name) == self_;
-  }
-
-  /// A peer answers a report of an earlier version with its revision.
   void ask_peers() {
-    (present_nodes(deployment_) - PrincipalSet{self_}).for_each([&](PrincipalId peer) {
-      send_registry_frame(links_, peer, encode_registry_message({.version = registry_.version()}));
+    fetch_.peers().for_each([&](PrincipalId peer) {
+      const auto frame = seal_registry_frame(links_.greeter(), peer, fetch_.question());
+      if (frame) links_.dial({peer});
+      if (frame && links_.linked(peer)) links_.send(peer, *frame);
     });
+    links_.flush();
     timer_.start_after(100ms);
   }
 
   void on_frame(PrincipalId from, ByteView frame) override {
-    const std::optional<ByteView> bytes = open_registry_frame(links_, from, self_, frame);
-    const auto message = bytes ? decode_registry_message(*bytes) : std::nullopt;
-    if (!message || message->kind != RegistryMessage::Kind::Decided) return;
-    registry_.on_message(from, *message, electorate_of(deployment_, {}));
-    if (is_complete()) loop_.stop();
+    if (const auto bytes = open_registry_frame(links_.greeter(), from, self_, frame))
+      fetch_.on_message(from, *bytes);
+    if (fetch_.result() != nullptr) loop_.stop();
   }
   void on_peer_restarted(PrincipalId /*peer*/) override {}
   void settle() override {}
@@ -61,7 +56,7 @@ class RevisionFetch final : public LinkReceiver {
   EventLoop loop_;
   Links links_;
   LoopTimer timer_;
-  Registry registry_{RegistryState{}};
+  RevisionFetch fetch_{deployment_, self_};
 };
 
 }  // namespace
@@ -69,7 +64,7 @@ class RevisionFetch final : public LinkReceiver {
 Result<SharedRevision> fetch_revision(const Tables& tables, PrincipalId self, Duration patience) {
   const Result<std::unique_ptr<Keys>> keys = load_keys(tables, self, tables.deployment.data_dir);
   if (!keys) return keys.error();
-  return RevisionFetch{tables, **keys, self}.run(patience);
+  return FetchingLinks{tables, **keys, self}.run(patience);
 }
 
 }  // namespace parley::revision

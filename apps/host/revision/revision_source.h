@@ -4,15 +4,14 @@
 // functions block, and run on the host's thread.
 #pragma once
 
-#include "apps/control/revision/planner.h"
+#include "apps/control/revision/revision_control.h"
 #include "apps/host/node/reloader.h"
 
 namespace parley::revision {
 
 class RevisionSource {
  public:
-  using Planning =
-      std::function<Result<ChangePlan>(const Revision& current, const DocumentReader& read)>;
+  using Planning = RevisionLoader::Planning;
 
   virtual ~RevisionSource() = default;
   /// `current` is null before the first apply. If the plan `will_apply` and all nodes are on this

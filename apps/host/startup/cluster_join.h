@@ -1,17 +1,22 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Before a node boots, it asks its peers whether the cluster has a revision that it lacks. A new
-// node, or one that has lost its disk, cannot derive the numbers of nodes and instances from an
-// edited file, and must not found a second cluster from it.
+// Runs apps/control/start/cluster_join.h in production.
 #pragma once
 
 #include "apps/host/startup/reloadable_deployment.h"
 
 namespace parley {
 
+struct JoinOptions {
+  /// An application may start its nodes one by one, so an embedded node cannot wait for silent
+  /// peers.
+  bool owns_process = false;
+  bool forces_founding = false;
+};
+
 /// Stores that revision in the node's directory. It blocks while the cluster does not list the
 /// node. `own` was opened from `file`. The `local` nodes start with this one, and are not asked.
 Status join_cluster(ReloadableDeployment& file, const OpenedDeployment& own, PrincipalId node,
-                    const PrincipalSet& local);
+                    const PrincipalSet& local, const JoinOptions& options);
 
 }  // namespace parley

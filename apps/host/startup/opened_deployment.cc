@@ -8,7 +8,7 @@
 #include "apps/assembly/make_tables.h"
 #include "apps/host/deployment/setting_warnings.h"
 #include "apps/host/startup/failure.h"
-#include "apps/host/storage/cluster_record.h"
+#include "apps/host/storage/local_record.h"
 #include "core/loader/sha256.h"
 #include "core/text/text.h"
 
@@ -48,7 +48,7 @@ std::vector<PluginKey> named_plugins(const DeploymentReading& reading) {
     keys.emplace_back(PARLEY_KIND_STORE, object.store.name);
   }
   // A store that the objects have left may still hold the recovery guard's log.
-  for (const ClusterRecord& record : local_records(deployment)) {
+  for (const ClusterRecord& record : local_records(local_file(deployment.data_dir), deployment)) {
     for (const auto& [store, number] : record.stores) keys.emplace_back(PARLEY_KIND_STORE, store);
   }
   for (std::size_t i = 0; i < reading.programs.size(); ++i) {

@@ -1,14 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/startup/revision_reader.h"
 
-#include <fmt/core.h>
-
 #include "apps/host/deployment/text_file.h"
 
 #include "apps/host/revision/document.h"
-#include "apps/host/revision/revision_file.h"
 #include "apps/host/startup/failure.h"
-#include "core/loader/sha256.h"
 
 namespace parley {
 namespace {
@@ -18,53 +14,13 @@ std::string short_digest_of(ByteView bytes) {
   return to_hex(ByteView{digest.bytes}.first(8));
 }
 
-std::string kept_folder_name(const std::map<std::string, std::string>& plugins) {
-  return short_digest_of(revision::encode_fields(plugins));
-}
-
-std::vector<std::filesystem::path> entries_of_folder(const std::filesystem::path& folder) {
-  std::vector<std::filesystem::path> found;
-  std::error_code error;
-  for (std::filesystem::directory_iterator at{folder, error}, end; !error && at != end;
-       at.increment(error)) {
-    found.push_back(at->path());
-  }
-  return found;
-}
-
-std::string version_of_plugin(const Plugin* plugin) {
-  const bool has_version = plugin != nullptr && plugin->descriptor->version != nullptr;
-  return has_version ? plugin->descriptor->version : "";
-}
-
-Status check_plugin_versions(const revision::Document& document, const Catalogue& catalogue) {
-  for (const auto& [key, version] : document.plugins) {
-    const std::size_t gap = key.find(' ');
-    const std::string found =
-        version_of_plugin(catalogue.find(kind_named(key.substr(0, gap)), key.substr(gap + 1)));
-    if (found == version) continue;
-    return Error{ErrorCode::Configuration,
-                 fmt::format("{}: expected version {} of the plugin, found {}; copy its file to "
-                             "every node",
-                             key, version, found)};
-  }
-  return {};
-}
-
 }  // namespace
 
 revision::Contents RevisionReader::contents_of(const Deployment& deployment,
                                                const Catalogue& catalogue) const {
-  revision::Contents contents{deployment, std::make_shared<const Catalogue>(catalogue)};
-  for (const ObjectEntry& object : deployment.objects) {
-    for (const auto& [kind, name] : {PluginKey{PARLEY_KIND_OBJECT, object.object.name},
-                                     PluginKey{PARLEY_KIND_BACKEND, object.backend.name}}) {
-      const Plugin* plugin = catalogue.find(kind, name);
-      if (plugin == nullptr || !file_.is_users(*plugin)) continue;
-      contents.plugins[kind_name(kind) + (' ' + name)] = version_of_plugin(plugin);
-    }
-  }
-  return contents;
+  const auto is_users = [&](const Plugin& plugin) { return file_.is_users(plugin); };
+  return {deployment, std::make_shared<const Catalogue>(catalogue),
+          KeptPlugins::versions_in(deployment, catalogue, is_users)};
 }
 
 Result<revision::Contents> RevisionReader::read_with(const revision::Document& document,
@@ -88,8 +44,6 @@ Result<revision::Contents> RevisionReader::read_with(const revision::Document& d
     auto opening = open_deployment(file_.path(), options);
     OpenedDeployment* const opened = std::get_if<OpenedDeployment>(&opening);
     if (opened == nullptr) continue;
-    if (Status same = check_plugin_versions(document, *opened->catalogue); !same)
-      return same.error();
     backend_sources_.merge(opened->backend_sources);
     return contents_of(opened->deployment, *opened->catalogue);
   }
@@ -100,12 +54,8 @@ Result<revision::Contents> RevisionReader::read(const revision::Document& docume
   const Digest digest = sha256(revision::encode_revision({.documents = {document, {own_text_}}}));
   const std::string key = to_hex(ByteView{digest.bytes});
   if (const auto known = cache_.find(key); known != cache_.end()) return known->second;
-  Result<revision::Contents> contents = read_with(document, {});
-  for (const std::filesystem::path& node : entries_of_folder(kept_)) {
-    if (contents || document.plugins.empty()) break;
-    auto kept = read_with(document, node / kept_folder_name(document.plugins));
-    if (kept) contents = std::move(kept);
-  }
+  Result<revision::Contents> contents = kept_.read(
+      document, [&](const FilePath& kept) { return read_with(document, kept.string()); });
   if (contents) cache_.emplace(key, *contents);
   return contents;
 }
@@ -123,41 +73,22 @@ Result<OpenedDeployment> RevisionReader::open(const revision::Revision& revision
 Status RevisionReader::keep_plugins(const revision::Contents& contents,
                                     const std::string& node) const {
   if (contents.plugins.empty()) return {};
-  return file_.keep_plugins(*contents.catalogue, kept_ / node / kept_folder_name(contents.plugins));
+  return file_.keep_plugins(*contents.catalogue, kept_.folder_of(node, contents.plugins).string());
 }
 
 void RevisionReader::drop_plugins(const revision::Revision& revision,
                                   const std::string& node) const {
-  for (const std::filesystem::path& folder : entries_of_folder(kept_ / node)) {
-    const auto needs_it = [&](const revision::Document& document) {
-      return folder.filename() == kept_folder_name(document.plugins);
-    };
-    std::error_code ignored;
-    if (std::ranges::none_of(revision.documents, needs_it))
-      std::filesystem::remove_all(folder, ignored);
-  }
+  std::error_code ignored;
+  for (const FilePath& folder : kept_.unused(node, revision))
+    std::filesystem::remove_all(folder.string(), ignored);
 }
 
-Result<revision::SharedRevision> latest_revision(
-    const std::vector<std::filesystem::path>& directories) {
-  revision::SharedRevision latest;
-  for (const std::filesystem::path& directory : directories) {
-    const Result<revision::RegistryState> state = revision::read_revision_file(directory);
-    if (!state) return state.error();
-    std::optional<revision::Revision> found = revision::decode_revision(state->decided);
-    if (!found || (latest != nullptr && found->version <= latest->version)) continue;
-    latest = std::make_shared<const revision::Revision>(*std::move(found));
-  }
-  return latest;
-}
-
-std::vector<std::filesystem::path> node_directories(const Deployment& deployment,
-                                                    const std::vector<std::string>& nodes) {
-  std::vector<std::filesystem::path> directories{nodes.begin(), nodes.end()};
-  for (const PrincipalEntry& each : deployment.principals) {
-    if (nodes.empty()) directories.emplace_back(each.name);
-  }
-  for (std::filesystem::path& each : directories) each = deployment.data_dir / each;
+std::vector<FilePath> node_directories(const Deployment& deployment,
+                                       const std::vector<std::string>& nodes) {
+  const FilePath root = local_file(deployment.data_dir);
+  std::vector<FilePath> directories;
+  for (const std::string& name : nodes.empty() ? numbering_of(deployment).principals : nodes)
+    directories.push_back(root / name);
   return directories;
 }
 

@@ -1,12 +1,14 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Reads the documents of a revision on this machine: with the settings of the node's own file, and
-// with the plugin versions that each document names. A node keeps copies of these in
-// DATA_DIR/plugins.kept, because an upgrade overwrites the files that running instances need.
+// with the plugin versions that each document names.
 #pragma once
 
-#include "apps/control/revision/compose.h"
+#include "apps/control/code/kept_plugins.h"
+#include "apps/control/start/node_start.h"
 #include "apps/host/startup/reloadable_deployment.h"
+#include "apps/host/storage/local_files.h"
+#include "core/loader/sha256.h"
 
 namespace parley {
 
@@ -21,7 +23,7 @@ class RevisionReader {
       : file_(file),
         cache_(cache),
         own_text_(std::move(own_text)),
-        kept_(std::filesystem::path{data_dir} / "plugins.kept") {}
+        kept_(local_file(data_dir), &sha256) {}
 
   Result<revision::Contents> read(const revision::Document& document);
   /// As revision::compose.
@@ -39,13 +41,9 @@ class RevisionReader {
   ReloadableDeployment& file_;
   Cache& cache_;
   std::string own_text_;
-  std::filesystem::path kept_;
+  KeptPlugins kept_;
   std::map<std::string, std::string> backend_sources_;
 };
-
-/// The latest revision in these directories of nodes. Null: `parley apply` has never run there.
-Result<revision::SharedRevision> latest_revision(
-    const std::vector<std::filesystem::path>& directories);
 
 /// The revision for a command, which has opened `file` as `own` with these plugin directories.
 Result<OpenedDeployment> open_stored(const std::filesystem::path& file,
@@ -53,7 +51,7 @@ Result<OpenedDeployment> open_stored(const std::filesystem::path& file,
                                      const OpenedDeployment& own, const revision::Revision& stored);
 
 /// Of the named nodes, or of all if none is named.
-std::vector<std::filesystem::path> node_directories(const Deployment& deployment,
-                                                    const std::vector<std::string>& nodes);
+std::vector<FilePath> node_directories(const Deployment& deployment,
+                                       const std::vector<std::string>& nodes);
 
 }  // namespace parley

@@ -4,15 +4,15 @@
 #include <fmt/core.h>
 
 #include "apps/assembly/reload_rules.h"
+#include "apps/control/revision/revision_file.h"
+#include "apps/control/start/greeter.h"
 #include "apps/host/deployment/text_file.h"
 #include "apps/host/deployment/toml_tree.h"
-#include "apps/host/links/greeter.h"
 #include "apps/host/os/log.h"
-#include "apps/host/revision/revision_file.h"
 #include "apps/host/startup/cluster_join.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/local_nodes.h"
-#include "apps/host/storage/cluster_record.h"
+#include "apps/host/storage/local_record.h"
 
 namespace parley {
 namespace {
@@ -48,21 +48,6 @@ bool has_all_nodes_here(const Revision& revision, const std::filesystem::path& d
     std::error_code ignored;
     return std::filesystem::is_directory(data_dir / revision.nodes[node.value].name, ignored);
   });
-}
-
-/// The file alone would start an empty instance in place of one that `parley apply` has created.
-Status check_needs_no_revision(const std::vector<std::filesystem::path>& directories) {
-  const auto was_applied = [](const auto& object) {
-    return object.first.find('.') != std::string::npos;
-  };
-  for (const std::filesystem::path& directory : directories) {
-    const std::optional<ClusterRecord> record = read_intact_record(directory);
-    if (!record || std::ranges::none_of(record->objects, was_applied)) continue;
-    return Error{ErrorCode::Io,
-                 (directory / "revision").string() +
-                     " is missing; start the node while a peer runs, or copy the file from one"};
-  }
-  return {};
 }
 
 Status check_transition(const OpenedDeployment& from, const OpenedDeployment& to,
@@ -116,16 +101,13 @@ Result<OpenedDeployment> RunningDeployment::open_revision(OpenedDeployment own,
     PrincipalSet local;
     for (const PrincipalId node : *listed) local.insert(node);
     for (const PrincipalId node : *listed) {
-      if (Status joined = join_cluster(file_, own, node, local); !joined) return joined.error();
+      if (Status joined = join_cluster(file_, own, node, local, joining_); !joined)
+        return joined.error();
     }
   }
-  const auto stored = latest_revision(node_directories(own.deployment, nodes));
+  const auto stored = revision_to_start(node_directories(own.deployment, nodes));
   if (!stored) return stored.error();
-  if (*stored == nullptr) {
-    const Status plain = check_needs_no_revision(node_directories(own.deployment, nodes));
-    if (!plain) return plain.error();
-    return own;
-  }
+  if (*stored == nullptr) return own;
   offered_.revision = *stored;
   const Revision& latest = **stored;
   if (!revision::defines_same_cluster(offered_.own.text,
@@ -149,7 +131,7 @@ Result<OpenedDeployment> RunningDeployment::open_revision(OpenedDeployment own,
   const auto started = chosen_nodes(opened->deployment, nodes);
   // The nodes of a process run one version, so each must have stored it.
   for (const PrincipalId node : started ? *started : std::vector<PrincipalId>{}) {
-    const auto directory = std::filesystem::path{data_dir_} / latest.nodes[node.value].name;
+    const FilePath directory = local_file(data_dir_) / latest.nodes[node.value].name;
     const auto known = latest_revision({directory});
     if (known && *known != nullptr && (*known)->version >= latest.version) continue;
     const Status raised = revision::write_revision_file(directory, {encode_revision(latest)});

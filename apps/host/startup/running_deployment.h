@@ -7,6 +7,7 @@
 
 #include "apps/host/revision/document.h"
 #include "apps/host/revision/revision_source.h"
+#include "apps/host/startup/cluster_join.h"
 #include "apps/host/startup/revision_reader.h"
 
 namespace parley {
@@ -31,6 +32,8 @@ class RunningDeployment final : public revision::RevisionSource {
   Result<revision::ChangePlan> plan(const revision::SharedRevision& current,
                                     const Planning& planning, bool will_apply) override;
   Result<RereadDeployment> deployment_for(revision::SharedRevision next, bool check_only) override;
+  /// For `open`.
+  void join_with(const JoinOptions& options) { joining_ = options; }
 
  private:
   struct Version {
@@ -54,6 +57,7 @@ class RunningDeployment final : public revision::RevisionSource {
   RevisionReader::Cache cache_;  ///< Cleared when the operator may have replaced a plugin.
   std::string data_dir_;
   std::string first_node_;  ///< Names the process's folder of kept plugins.
+  JoinOptions joining_;
   Version offered_;
   Version running_;
   std::shared_ptr<const Tables> tables_;

@@ -12,14 +12,13 @@
 
 #include "apps/assembly/numbering.h"
 #include "apps/control/repair/recovery_steps.h"
+#include "apps/control/start/node_start.h"
 #include "apps/host/keys/proof_keys.h"
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"
 #include "apps/host/os/replace_file.h"
 #include "apps/host/storage/data_loss.h"
 #include "apps/host/storage/disk_reserve.h"
-#include "apps/host/storage/divergence_record.h"
-#include "apps/host/storage/frozen_marker.h"
 #include "apps/host/storage/log_mirror.h"
 #include "apps/host/storage/repairable_store.h"
 #include "apps/host/storage/store_remains.h"
@@ -134,14 +133,7 @@ Status Stores::claim() {
   Result<ClusterRecord> record = claim_directory(directory_, cluster_record(*tables_, self_));
   if (!record) return record.error();
   record_ = std::move(*record);
-  for (const auto& [name, object] : record_.objects) {
-    const std::string deleted{base_name(name)};
-    if (deleted == name) continue;
-    std::error_code missing;
-    std::filesystem::remove(frozen_marker(directory_, deleted), missing);
-    std::filesystem::remove(DivergenceRecord{directory_, deleted}.path(), missing);
-    std::filesystem::remove(directory_ / (deleted + ".faults"), missing);
-  }
+  forget_deleted_objects(local_file(directory_), record_);
   return {};
 }
 
@@ -207,7 +199,7 @@ Status Stores::place_guard() {
   if (Status moved = move_guard_log(*place); !moved) return moved;
   if (!pins || !is_durable(*place) || record_.guard_store == stores_[*place].use.name) return {};
   record_.guard_store = stores_[*place].use.name;
-  return write_cluster_record(directory_, record_);
+  return write_cluster_record(local_file(directory_), record_);
 }
 
 /// There is a log to copy only if the node has just opened its first durable store.
@@ -268,17 +260,11 @@ Result<std::map<InstanceId, Recovered>> Stores::add_instances(const Tables& runn
 }
 
 Status Stores::erase_deleted() {
-  const auto is_deleted = [&](const auto& each) {
-    return std::ranges::count(record_.deleted, InstanceId{each.second.instance}) > 0;
-  };
-  for (const auto& each : record_.objects) {
-    const std::optional<std::size_t> place = place_named(each.second.store);
-    if (!is_deleted(each) || !place) continue;
-    if (Status done = erase_log(InstanceId{each.second.instance}, *place); !done) return done;
-  }
-  return std::erase_if(record_.objects, is_deleted) == 0
-             ? Status{}
-             : write_cluster_record(directory_, record_);
+  return erase_deleted_logs(local_file(directory_), record_,
+                            [&](const ClusterRecord::Written& log) {
+                              const std::optional<std::size_t> place = place_named(log.store);
+                              return place ? erase_log(InstanceId{log.instance}, *place) : Status{};
+                            });
 }
 
 Status Stores::erase_log(InstanceId instance, std::size_t place) {
@@ -309,7 +295,8 @@ Status Stores::remove_unused_stores() {
   for (const auto& [name, number] : std::map<std::string, std::string>{record_.stores}) {
     if (place_named(name)) continue;  // Every store with a recorded log is open.
     record_.stores.erase(name);
-    if (Status written = write_cluster_record(directory_, record_); !written) return written;
+    if (Status written = write_cluster_record(local_file(directory_), record_); !written)
+      return written;
     // A crash must not leave half a store under a name that may be used again.
     const std::filesystem::path unused = directory_ / (name + ".unused");
     std::error_code ignored;
@@ -356,14 +343,11 @@ Result<bool> Stores::keep_remains(const StoreFactory& factory, const PluginUse& 
   if (guarded.empty() ||
       (record_.guard_store.empty() ? guarded.front()->store.name : record_.guard_store) !=
           use.name ||
-      number == record_.stores.end() || manual_recovery_steps(*tables_, self_))
+      number == record_.stores.end() || !repairs_gaps_in(*tables_, self_, use.name))
     return false;
   std::map<InstanceId, LogRemains> logs{{guard_instance, {guard_instance}}};
   for (const InstanceRoute* route : guarded) {
-    if (route->store.name != use.name) continue;
-    const ObjectEntry& object = *tables_->deployment.object(route->id);
-    if (!tables_->plugins_of(object).backend(object.backend.name)->repairs_gaps()) return false;
-    logs[route->id] = {route->id};
+    if (route->store.name == use.name) logs[route->id] = {route->id};
   }
   const std::filesystem::path place = directory_ / use.name;
   bool has_any = false;
@@ -452,22 +436,19 @@ Result<std::unique_ptr<Store>> Stores::open_numbered(const StoreFactory& factory
     if (Status given = give_number(**store, *number); !given) return given.error();
   }
   record_.stores[use.name] = *number;
-  if (Status written = write_cluster_record(directory_, record_); !written) return written.error();
+  if (Status written = write_cluster_record(local_file(directory_), record_); !written)
+    return written.error();
   return store;
 }
 
 /// Sets the stores of the replicas aside whose rebuild the previous start has approved.
 Status Stores::give_up_diverged() {
-  for (const ObjectEntry& object : tables_->deployment.objects) {
-    const DivergenceRecord divergence{directory_, object.storage_name()};
-    if (divergence.read() != Divergence::Approved) continue;
-    if (record_.stores.contains(object.store.name)) {
-      const std::string why = "object " + object.name + " is rebuilt from the other members";
-      if (Status moved = give_up_store(object.store.name, why); !moved) return moved;
-    }
-    if (Status written = divergence.write(Divergence::Rebuilt); !written) return written;
-  }
-  return {};
+  return begin_approved_rebuilds(
+      local_file(directory_), tables_->deployment, [&](const ObjectEntry& object) {
+        const std::string why = "object " + object.name + " is rebuilt from the other members";
+        return record_.stores.contains(object.store.name) ? give_up_store(object.store.name, why)
+                                                          : Status{};
+      });
 }
 
 Status Stores::note_loss(DataLoss loss) {
@@ -488,7 +469,7 @@ Status Stores::give_up_store(const std::string& name, const std::string& why) {
   ++faults_.damaged;
   log_error(record_.node, why + "; the store's files were moved to " + aside->string());
   record_.stores.erase(name);
-  return write_cluster_record(directory_, record_);
+  return write_cluster_record(local_file(directory_), record_);
 }
 
 Stores::~Stores() {

@@ -18,7 +18,7 @@
 #include <thread>
 #include <vector>
 
-#include "apps/host/storage/cluster_record.h"
+#include "apps/host/storage/local_record.h"
 #include "core/api/store.h"
 #include "core/kernel/node.h"
 #include "core/kernel/tables.h"

@@ -1,76 +1,132 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lab/apply/change_operator.h"
 
+#include "apps/control/revision/revision_control.h"
 #include "core/kernel/recovery/guard.h"
 
 namespace parley::changes {
 
-ChangeOperator::ChangeOperator(const ChangingCluster& cluster, std::uint64_t seed)
-    : cluster_(cluster),
-      prng_(seed ^ 0x6170706C),
-      requests_(cluster.script.requests().begin(), cluster.script.requests().end()),
-      next_attempt_(draw_up_to(prng_, cluster.plan.tick * cluster.plan.hurt_ticks / 2)) {}
+ChangeOperator::ChangeOperator(RunContext& run)
+    : run_(run), next_attempt_(draw_up_to(prng_, run.ticks(run.plan.hurt_ticks) / 2)) {
+  const std::vector<revision::ChangeRequest>& all = run.script->requests();
+  for (std::size_t i = 0; i < all.size(); ++i)
+    requests_.push_back({all[i], i + 1, run.script->added_by(i)});
+  if (run.plan.has_operator && run.simulator.has_users_plugins())
+    requests_.push_back({{all.back().content}, all.size(), {}, true});
+}
+
+void ChangeOperator::prepare_hosts(Change& change) {
+  for (const PrincipalId node : std::exchange(change.added, {}).members()) {
+    give_file(node, change.document);
+    for (const PrincipalId earlier : removed_.members()) {
+      if (run_.plan.has_operator && run_.name(earlier) == run_.name(node))
+        run_.world.disk(node) = run_.world.disk(earlier);
+    }
+    run_.hosts.schedule(draw_up_to(prng_, 500ms), [this, node] { run_.nodes.release(node); });
+  }
+  if (!std::exchange(change.upgrades_plugins, false)) return;
+  for (PrincipalId node{0}; node.value < run_.world.nodes_count(); ++node.value) {
+    PluginBuild& build = run_.nodes.machine(node).files.build;
+    build = {static_cast<std::uint8_t>(build.upgrades + 1)};
+  }
+  ++run_.notes["apply_plugin_upgraded"];
+}
+
+/// An operator who makes no mistakes with files sets allow_founding = false in every later one.
+void ChangeOperator::give_file(PrincipalId node, std::size_t document) {
+  run_.nodes.machine(node).files.document = document;
+  run_.nodes.machine(node).forbids_founding = !run_.plan.has(FaultClass::WrongFile);
+}
+
+PrincipalSet ChangeOperator::known_down() const {
+  PrincipalSet nodes = run_.absent;
+  for (const PrincipalId node : run_.latest.present().members()) {
+    if (run_.nodes.machine(node).exit) nodes.insert(node);
+  }
+  return nodes & run_.latest.present();
+}
+
+void ChangeOperator::complete() {
+  run_.document = requests_.front().document;
+  requests_.pop_front();
+  run_.latest.present().for_each([&](PrincipalId node) { give_file(node, run_.document); });
+}
 
 void ChangeOperator::poll() {
   if (requests_.empty()) return renew_damaged();
-  if (is_requesting_ || cluster_.world.now() < next_attempt_) return;
-  const revision::Revision& latest = cluster_.nodes.latest();
+  if (is_requesting_ || run_.world.now() < next_attempt_) return;
+  const revision::Revision& latest = run_.latest;
+  prepare_hosts(requests_.front());
   const auto is_trusted = [&](PrincipalId node) {
-    const Deployment& deployment = cluster_.nodes.version(node).tables->deployment;
+    // A host outside the cluster, or on a wrong directory, would plan for another cluster.
+    if (run_.storage.is_stray(node) ||
+        (latest.number > 0 && run_.nodes.tables_of(node).deployment.revision == 0))
+      return false;
+    const Deployment& deployment = run_.nodes.tables_of(node).deployment;
     return (revision::electorate_of(deployment, latest.voters).trusted & latest.present())
         .contains(node);
   };
-  if (!node_ || !is_trusted(*node_)) node_ = cluster_.draw_node(prng_, is_trusted);
+  if (!node_ || !is_trusted(*node_)) node_ = run_.draw_node(prng_, is_trusted);
   if (!node_) return;
   // A command that failed or was interrupted may still have been decided.
-  if (latest.number > handled_) return await_change();
+  const bool must_excuse = latest.step() != nullptr && !latest.excused.includes(known_down());
+  if (latest.number > handled_ && !must_excuse) return await_change();
   request();
 }
 
 void ChangeOperator::request() {
   is_requesting_ = true;
-  revision::ChangeRequest change = requests_.front();
-  refused_.for_each([&](PrincipalId node) {
-    if (keeps_off(node)) change.without.push_back(cluster_.nodes.latest().names_of({node}));
-  });
-  cluster_.nodes.request(
-      *node_, cluster_.nodes.planner_for(change), [this](const Result<std::uint64_t>& number) {
+  revision::ChangeRequest change = requests_.front().request;
+  known_down().for_each([&](PrincipalId node) { change.without.push_back(run_.name(node)); });
+  run_.narrate(
+      *node_,
+      "operator: apply " + change.content +
+          (change.without.empty() ? "" : " --without " + run_.latest.names_of(known_down())));
+  run_.nodes.control(*node_).revisions()->request(
+      planner_for(change), true, [this](const Result<revision::ChangePlan>& plan) {
         is_requesting_ = false;
-        if (number && *number > handled_) return;
+        if (plan && plan->next.number > handled_) return;
         node_.reset();
-        next_attempt_ = cluster_.world.now() + draw_up_to(prng_, 300ms);
-        last_answer_ = number ? "there is nothing to change" : number.error().message;
-        if (number && *number == handled_ && cluster_.nodes.latest().failure.empty())
-          requests_.pop_front();
+        next_attempt_ = run_.world.now() + draw_up_to(prng_, 300ms);
+        last_answer_ = plan ? "there is nothing to change" : plan.error().message;
+        if (plan && plan->next.number == handled_ && run_.latest.failure.empty()) complete();
       });
 }
 
 void ChangeOperator::await_change() {
-  revision::Reconciler& reconciler = cluster_.nodes.reconciler(*node_);
+  revision::Reconciler& reconciler = run_.nodes.control(*node_).revisions()->reconciler();
   reconciler.watch();
   const revision::ChangeProgress progress = reconciler.progress();
   last_answer_ = progress.detail + progress.problem;
+  if (prng_.below(200) == 0) node_.reset();  // The command times out, and is repeated elsewhere.
   if (!progress.is_settled || progress.revision == nullptr || progress.revision->number <= handled_)
     return;
-  removed_ = progress.revision->nodes_in(revision::NodeStage::Removed);
   handled_ = progress.revision->number;
   last_answer_ = progress.revision->failure;
   node_.reset();
-  if (progress.revision->failure.empty()) requests_.pop_front();
+  if (progress.revision->failure.empty()) complete();
+  if (run_.plan.has_operator) next_attempt_ = run_.world.now() + draw_up_to(prng_, 1500ms);
+  for (const PrincipalId node :
+       (progress.revision->nodes_in(revision::NodeStage::Removed) - removed_).members()) {
+    removed_.insert(node);
+    run_.nodes.hold(node);
+    run_.storage.forget(node);
+  }
 }
 
 void ChangeOperator::renew_damaged() {
   std::vector<std::string> names;
-  for (const revision::InstanceRecord& each : cluster_.nodes.latest().instances) {
+  for (const revision::InstanceRecord& each : run_.latest.instances) {
     const auto has_lost = [&](PrincipalId node) {
-      const RecoveryGuard* const guard = cluster_.world.kernel(node)->recovery_guard();
+      const RecoveryGuard* const guard = run_.world.kernel(node)->recovery_guard();
       return guard != nullptr && guard->has_lost(each.id);
     };
-    if (std::ranges::any_of(cluster_.nodes.running(), has_lost)) names.push_back(each.name);
+    if (std::ranges::any_of(run_.nodes.running(), has_lost)) names.push_back(each.name);
   }
   if (names.empty()) return;
-  ++repairs_;
-  requests_.push_back({.content = cluster_.script.requests().back().content, .renews = names});
+  ++run_.notes["apply_renewed"];
+  requests_.push_back(
+      {{.content = run_.script->requests().back().content, .renews = names}, run_.document});
 }
 
 void ChangeOperator::on_crashed(PrincipalId node) {
@@ -80,15 +136,19 @@ void ChangeOperator::on_crashed(PrincipalId node) {
 }
 
 std::string ChangeOperator::problem_of(PrincipalId node) const {
-  if (!cluster_.runs(node)) return "does not run";
-  const revision::Revision& latest = cluster_.nodes.latest();
-  const revision::ChangeProgress progress = cluster_.nodes.reconciler(node).progress();
-  const Tables& tables = *cluster_.nodes.version(node).tables;
+  if (!run_.world.alive(node)) {
+    const std::optional<Error>& exit = run_.nodes.machine(node).exit;
+    return exit ? "has exited: " + exit->message : "does not run";
+  }
+  const revision::Revision& latest = run_.latest;
+  const revision::ChangeProgress progress =
+      run_.nodes.control(node).revisions()->reconciler().progress();
+  const Tables& tables = run_.nodes.tables_of(node);
   if (!progress.problem.empty()) return progress.problem;
   if ((progress.revision == nullptr ? 0 : progress.revision->version) < latest.version ||
       tables.instances.size() != latest.instances.size())
     return "runs an earlier revision";
-  const Node& kernel = *cluster_.world.kernel(node);
+  const Node& kernel = *run_.world.kernel(node);
   for (const InstanceRoute& route : tables.instances) {
     if (!route.hosts.contains(node)) continue;
     if (const std::string* why = kernel.suspension(route.id))
@@ -100,14 +160,15 @@ std::string ChangeOperator::problem_of(PrincipalId node) const {
 }
 
 std::string ChangeOperator::unfinished() const {
-  const revision::Revision& latest = cluster_.nodes.latest();
+  const revision::Revision& latest = run_.latest;
   std::string text;
   if (!requests_.empty()) {
-    text =
-        " applying " + requests_.front().content + " (revision " + std::to_string(latest.number) +
-        (latest.step() == nullptr ? "" : ", " + latest.step()->text) + ": " + last_answer_ + ");";
+    text = " applying " + requests_.front().request.content + " (revision " +
+           std::to_string(latest.number) +
+           (latest.step() == nullptr ? "" : ", " + latest.step()->text) + ": " + last_answer_ +
+           ");";
   }
-  (latest.present() - cluster_.faulty).for_each([&](PrincipalId node) {
+  (latest.present() - run_.faulty).for_each([&](PrincipalId node) {
     if (const std::string problem = problem_of(node); !problem.empty())
       text += " node " + latest.names_of({node}) + ' ' + problem + ';';
   });

@@ -37,27 +37,16 @@ void add_instances(Deployment& all, const Deployment& next) {
   std::ranges::copy(next.non_repudiation, std::back_inserter(all.non_repudiation));
 }
 
-/// A revision does not carry these settings, so the nodes keep those of their own file.
-revision::DocumentReader with_node_settings(const revision::DocumentReader& read,
-                                            const Deployment& first) {
-  return
-      [read, own = std::make_shared<const Deployment>(first)](const revision::Document& document) {
-        const auto settings = [](auto& file) {
-          return std::tie(file.data_dir, file.key_epoch, file.plugin_call_limit, file.limits,
-                          file.trace, file.check);
-        };
-        Result<revision::Contents> contents = read(document);
-        if (contents) settings(contents->deployment) = settings(*own);
-        if (contents && own->resp != nullptr) contents->deployment.resp = own->resp;
-        return contents;
-      };
-}
-
 /// Whether each node of the next revision that runs already can change to it.
-Status check_transition(RevisionTables& tables, const revision::Revision& running,
+Status check_transition(ClusterTables& tables, const revision::Revision& running,
                         const revision::Revision& next) {
-  const Result<DeploymentVersion> before = tables.of(running);
-  const Result<DeploymentVersion> after = tables.of(next);
+  const auto tables_of = [&](const revision::Revision& each) {
+    return each.number == 0
+               ? tables.of_file({})
+               : tables.of_revision(each, 0, std::vector<PluginBuild>(each.documents.size()));
+  };
+  const Result<DeploymentVersion> before = tables_of(running);
+  const Result<DeploymentVersion> after = tables_of(next);
   if (!before || !after) return (before ? after : before).error();
   for (const PrincipalId node : (running.present() & next.present()).members()) {
     if (Status fits = check_adoption(*before->tables, *after->tables, node); !fits) return fits;
@@ -67,14 +56,20 @@ Status check_transition(RevisionTables& tables, const revision::Revision& runnin
 
 }  // namespace
 
-Result<std::shared_ptr<const ChangeScript>> ChangeScript::make(const ChangeFiles& files,
-                                                               const Deployment& first,
-                                                               HashFunction hash) {
+Result<std::shared_ptr<const ChangeScript>> ChangeScript::make(
+    const ChangeFiles& files, const ClusterTables::Sources& unchanged) {
   const auto script = std::make_shared<ChangeScript>();
-  script->setting_ = {.read = with_node_settings(files.read, first),
-                      .first = revision::first_revision(first, files.first),
-                      .hash = hash,
-                      .mutation = files.mutation};
+  const Deployment& first = unchanged.settings.front().tables->deployment;
+  if (unchanged.settings.back().tables->instances.size() !=
+      unchanged.settings.front().tables->instances.size())
+    return Error{ErrorCode::Configuration,
+                 "--reload: expected a file that adds no instance, because --apply is given too"};
+  script->sources_ = unchanged;
+  script->sources_.read = files.read;
+  script->sources_.documents = files.applied;
+  script->sources_.documents.insert(script->sources_.documents.begin(), files.first);
+  script->sources_.mutation = files.mutation;
+  script->first_ = revision::first_revision(first, files.first);
   for (const std::string& file : files.applied) script->requests_.push_back({file});
   script->requests_.front().deletes = files.deletes;
   script->requests_.front().renews = files.renews;
@@ -83,24 +78,32 @@ Result<std::shared_ptr<const ChangeScript>> ChangeScript::make(const ChangeFiles
 }
 
 Status ChangeScript::rehearse(const Deployment& first) {
-  revision::Revision current = setting_.first;
+  revision::Revision current = first_;
+  const revision::DocumentReader read =
+      [files = ClusterTables{sources_}](const revision::Document& document) {
+        return files.read(document, 0, {});
+      };
   for (const revision::InstanceRecord& each : current.instances) kept_.insert(each.id);
-  const Result<revision::Contents> initial = setting_.read(current.documents.front());
+  const Result<revision::Contents> initial = read(current.documents.front());
   if (!initial) return initial.error();
+  current.documents.front().plugins = initial->plugins;
   all_instances_ = initial->deployment;
   include(first, *initial);
   for (const revision::ChangeRequest& request : requests_) {
     const auto refuse = [&](const Error& why) {
       return Error{ErrorCode::Configuration, "--apply " + request.content + ": " + why.message};
     };
-    const auto planned =
-        plan_change(current, request, survey_without_faults(current, first), setting_.read);
+    const auto planned = plan_change(current, request, survey_without_faults(current, first), read);
     if (!planned) return refuse(planned.error());
-    RevisionTables tables{setting_};
+    added_.push_back(planned->next.present() - current.present());
+    added_.back().for_each([&](PrincipalId node) {
+      sources_.later_nodes.push_back(planned->next.nodes[node.value].name);
+    });
+    ClusterTables tables{sources_};
     if (const Status fits = check_transition(tables, current, planned->next); !fits)
       return refuse(fits.error());
     for (current = planned->next;; current = after_step(current)) {
-      const Result<revision::Contents> contents = compose(current, setting_.read);
+      const Result<revision::Contents> contents = compose(current, read);
       if (!contents) return refuse(contents.error());
       include(first, *contents);
       const auto is_small = [](const revision::InstanceRecord& each) {
@@ -110,17 +113,22 @@ Status ChangeScript::rehearse(const Deployment& first) {
       if (current.step() == nullptr) break;
     }
   }
-  setting_.nodes_count = static_cast<std::uint32_t>(current.nodes.size());
-  const auto built = RevisionTables{setting_}.build({all_instances_, all_plugins_});
+  const auto built = ClusterTables{sources_}.build({all_instances_, all_plugins_}, 0);
   if (!built) return built.error();
   combined_ = *built;
   return {};
 }
 
 void ChangeScript::include(const Deployment& first, const revision::Contents& next) {
-  for (std::uint32_t kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_COMPONENT; ++kind) {
-    for (const Plugin* plugin : next.catalogue->of_kind(parley_kind{kind}))
-      all_plugins_->add(*plugin);
+  add_plugins(*all_plugins_, *next.catalogue);
+  for (const ProgramEntry& program : first.programs) {
+    const auto is_gone = [&](const Wire& wire) {
+      return next.deployment.object(wire.to) == nullptr;
+    };
+    if (next.deployment.program(program.instance) == nullptr ||
+        std::ranges::any_of(program.wires, is_gone) || !next.deployment.removed().empty() ||
+        (!program.wires.empty() && next.deployment.principals.size() > first.principals.size()))
+      keeps_programs_ = false;
   }
   add_instances(all_instances_, next.deployment);
   for (const ObjectEntry& object : first.objects) {
@@ -139,8 +147,8 @@ Status ChangeScript::check(const Plan& plan, const Tables& first) const {
   const auto refuse = [](const std::string& what) {
     return Error{ErrorCode::Configuration, "--apply: expected " + what};
   };
-  if (plan.has_operator) return refuse("a plan without `operator = true`");
-  if (!Network::tells_links_apart(setting_.nodes_count)) return refuse("at most 512 nodes");
+  if (!Network::tells_links_apart(ClusterTables{sources_}.nodes_count()))
+    return refuse("at most 512 nodes");
   for (const WorkloadPlan& workload : plan.workloads) {
     if (workload.asking == Asking::Submit)
       return refuse("a workload of whole calls, found 'submit'");
@@ -160,8 +168,11 @@ Plan ChangeScript::adapted(Plan run, const Tables& first) const {
   std::erase_if(run.faults, [&](const FaultPlan& each) {
     return assumes_fixed_deployment(each) || (is_storage_fault(each.fault) && !is_redundant_);
   });
-  if (!run.workloads.empty() && run.workloads.front().asking == Asking::Redis) return run;
   for (const WorkloadPlan& workload : std::exchange(run.workloads, {})) {
+    if (workload.asking == Asking::Redis) {
+      run.workloads.push_back(workload);
+      continue;
+    }
     const auto add = [&](const auto& entry) {
       if (!keeps(entry.instance)) return;
       run.workloads.push_back(workload);
@@ -187,8 +198,14 @@ std::vector<std::string> ChangeScript::left_out(const Plan& plan, const Tables& 
     if (!keeps(route.id))
       reasons.push_back("clients of '" + route.name + "': a later file deletes or replaces it");
   }
+  if (!keeps_programs_)
+    reasons.emplace_back(
+        "inputs and properties of programs: a later file changes their nodes or objects");
+  if (plan.has_operator)
+    reasons.emplace_back(
+        "member commands and release upgrades: the applied files choose the members");
   reasons.emplace_back(
-      "inputs of programs, and properties that sources declare: not combined with --apply");
+      "properties that the sources of objects and backends declare: not combined with --apply");
   return reasons;
 }
 

@@ -6,7 +6,7 @@
 #pragma once
 
 #include "apps/control/revision/planner.h"
-#include "apps/lab/apply/revision_tables.h"
+#include "apps/lab/cluster/cluster_tables.h"
 #include "apps/lab/plan.h"
 
 namespace parley::changes {
@@ -23,15 +23,19 @@ struct ChangeFiles {
 class ChangeScript {
  public:
   static Result<std::shared_ptr<const ChangeScript>> make(const ChangeFiles& files,
-                                                          const Deployment& first,
-                                                          HashFunction hash);
+                                                          const ClusterTables::Sources& unchanged);
 
-  const RevisionTables::Setting& setting() const { return setting_; }
+  const ClusterTables::Sources& sources() const { return sources_; }
+  const revision::Revision& first_revision() const { return first_; }
+  /// The nodes that the request of this position adds.
+  const PrincipalSet& added_by(std::size_t request) const { return added_[request]; }
   const std::vector<revision::ChangeRequest>& requests() const { return requests_; }
   /// Has the nodes and objects of all revisions at once. No node runs it.
   const DeploymentVersion& combined() const { return combined_; }
   /// Whether the instance of the first file keeps its data and its methods until the end.
   bool keeps(InstanceId instance) const { return kept_.contains(instance); }
+  /// Whether all programs keep running on the same nodes, with the same objects.
+  bool keeps_programs() const { return keeps_programs_; }
   /// Whether every revision can do without any one node.
   bool is_redundant() const { return is_redundant_; }
 
@@ -44,7 +48,10 @@ class ChangeScript {
   Status rehearse(const Deployment& first);
   void include(const Deployment& first, const revision::Contents& next);
 
-  RevisionTables::Setting setting_;
+  ClusterTables::Sources sources_;
+  revision::Revision first_;
+  std::vector<PrincipalSet> added_;
+  bool keeps_programs_ = true;
   std::vector<revision::ChangeRequest> requests_;
   std::shared_ptr<Catalogue> all_plugins_ = std::make_shared<Catalogue>();
   Deployment all_instances_;

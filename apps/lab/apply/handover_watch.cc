@@ -88,6 +88,20 @@ std::optional<Violation> HandoverWatch::compare(const Instance& source, const In
           std::to_string(expected.size())};
 }
 
+std::optional<Violation> HandoverWatch::on_erased(InstanceId instance, const Tables& running) {
+  const auto found = instances_.find(instance);
+  if (found == instances_.end()) return std::nullopt;
+  ++erasures_;
+  const Instance& erased = found->second;
+  if (erased.stage >= HandoverStage::Moved ||
+      std::ranges::count(running.deployment.objects, erased.entry->object_id(),
+                         &ObjectEntry::object_id) == 0)
+    return std::nullopt;
+  return Violation{"copy_kept",
+                   "expected " + erased.label() +
+                       " to be handed over before a node erases it, found it still serving"};
+}
+
 bool HandoverWatch::is_over(InstanceId successor) const {
   return cancelled_.contains(successor) || instances_.at(successor).state().status().was_opened();
 }
@@ -113,6 +127,10 @@ std::vector<CheckTally> HandoverWatch::tallies() const {
            .evaluations = states_compared_,
            .unit = "handover",
            .why_not = "no successor of the same type was opened"},
+          {.name = "copy_kept",
+           .evaluations = erasures_,
+           .unit = "log",
+           .why_not = "no node erased a log"},
           {.name = "cancel_is_final",
            .evaluations = cancelled_.size(),
            .unit = "cancellation",

@@ -20,6 +20,8 @@ class HandoverWatch {
   void add(const Tables& tables);
   std::optional<Violation> on_stored(const revision::Revision& revision);
   std::optional<Violation> on_decide(const NodeOutput::Decided& decided);
+  /// A node is about to erase its log of the instance, because `running` lacks that.
+  std::optional<Violation> on_erased(InstanceId instance, const Tables& running);
 
   /// Whether the successor has been opened or cancelled.
   bool is_over(InstanceId successor) const;
@@ -46,6 +48,7 @@ class HandoverWatch {
   std::map<InstanceId, Instance> instances_;
   std::set<InstanceId> cancelled_;
   std::map<std::uint64_t, Bytes> revisions_;  ///< By version.
+  std::uint64_t erasures_ = 0;
   std::uint64_t stage_changes_ = 0;
   std::uint64_t states_compared_ = 0;
 };

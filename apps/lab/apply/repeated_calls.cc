@@ -27,14 +27,13 @@ std::optional<Bytes> repeatable_write(const Tables& tables, const ObjectEntry& e
 }  // namespace
 
 void RepeatedCalls::write() {
-  const std::optional<PrincipalId> node =
-      cluster_.draw_node(prng_, [](PrincipalId) { return true; });
+  const std::optional<PrincipalId> node = run_.draw_node(prng_);
   if (!node) return;
-  const Tables& tables = *cluster_.nodes.version(*node).tables;
+  const Tables& tables = run_.nodes.tables_of(*node);
   for (const std::size_t position : objects_of({}, tables.deployment)) {
     const ObjectEntry& entry = tables.deployment.objects[position];
     if (base_name(entry.name) != entry.name ||
-        cluster_.hosts.entry_called_at(*node, entry.object_id()) == nullptr)
+        run_.hosts.entry_called_at(*node, entry.object_id()) == nullptr)
       continue;
     const std::optional<Bytes> method = repeatable_write(tables, entry, ++calls_);
     const ClientCallId id{
@@ -49,9 +48,9 @@ void RepeatedCalls::send(PrincipalId node, const ObjectEntry& object, const Call
     const std::optional<ByteView> result = resp::value_if(CallResultKind::Ok, answer.view());
     if (!result) return;
     if (!earlier) {
-      return cluster_.hosts.schedule(
+      return run_.hosts.schedule(
           draw_up_to(prng_, 2s), [this, &object, call, first = to_bytes(*result)] {
-            if (const auto other = cluster_.draw_caller(prng_, object.object_id()))
+            if (const auto other = run_.draw_caller(prng_, object.object_id()))
               send(*other, object, call, first);
           });
     }
@@ -61,7 +60,7 @@ void RepeatedCalls::send(PrincipalId node, const ObjectEntry& object, const Call
                                          std::string{text_of(call.id->client)} + " to return " +
                                          to_hex(*earlier) + ", found " + to_hex(*result)};
   };
-  cluster_.hosts.service(node).submit({object.object_id(), port_call, encode_call(call)}, take);
+  run_.hosts.service(node).submit({object.object_id(), port_call, encode_call(call)}, take);
 }
 
 CheckTally RepeatedCalls::tally() const {

@@ -5,17 +5,16 @@
 // not know, and to those that a change adds.
 #pragma once
 
-#include "apps/lab/apply/changing_cluster.h"
 #include "apps/lab/check_tally.h"
+#include "apps/lab/run/run_context.h"
 #include "core/api/call.h"
 
 namespace parley::changes {
 
 class RepeatedCalls {
  public:
-  /// `cluster` outlives it.
-  RepeatedCalls(const ChangingCluster& cluster, std::uint64_t seed)
-      : cluster_(cluster), prng_(seed ^ 0x72657065) {}
+  /// `run` outlives it.
+  RepeatedCalls(RunContext& run, std::uint64_t seed) : run_(run), prng_(seed ^ 0x72657065) {}
 
   /// Begins one call on each object that a random node serves.
   void write();
@@ -26,7 +25,7 @@ class RepeatedCalls {
   void send(PrincipalId node, const ObjectEntry& object, const Call& call,
             const std::optional<Bytes>& earlier);
 
-  const ChangingCluster& cluster_;
+  RunContext& run_;
   Prng prng_;
   std::size_t calls_ = 0;
   std::uint64_t repeated_ = 0;

@@ -38,29 +38,29 @@ std::string crash_note(std::string_view step) {
 
 }  // namespace
 
-StepFaults::StepFaults(const ChangingCluster& cluster, const HandoverWatch& watch,
-                       PrincipalSet crashable, std::uint64_t seed)
-    : cluster_(cluster), watch_(watch), crashable_(std::move(crashable)), prng_(seed ^ 0x73746570) {
+StepFaults::StepFaults(RunContext& run, const HandoverWatch& watch) : run_(run), watch_(watch) {
   // All draws are made whatever the plan is, so that leaving out one fault changes no other.
   const auto arm = [&](bool is_wanted, std::size_t steps, Action action) {
     const std::string_view step = aimed_steps.at(prng_.below(steps));
     if (is_wanted) armed_.emplace_back(step, action);
   };
-  std::vector<FaultPlan> damages = cluster.plan.faults;
+  std::vector<FaultPlan> damages = run.plan.faults;
   std::erase_if(damages, [](const FaultPlan& each) { return !is_storage_fault(each.fault); });
   if (const std::uint64_t lot = prng_.next(); !damages.empty())
     storage_fault_ = damages[lot % damages.size()].fault;
-  abandons_mover_ = prng_.below(4) == 0 && cluster.script.is_redundant() && !storage_fault_;
-  if (cluster.has(FaultClass::CrashRestart))
-    armed_.emplace_back(aimed_steps.at(seed % aimed_steps.size()), &StepFaults::crash);
-  arm(cluster.has(FaultClass::OneWayLink), mover_steps_count, &StepFaults::deafen);
+  abandons_mover_ = prng_.below(4) == 0 && run.script->is_redundant() && !storage_fault_;
+  if (run.plan.has(FaultClass::CrashRestart))
+    armed_.emplace_back(aimed_steps.at(run.seed % aimed_steps.size()), &StepFaults::crash);
+  arm(run.plan.has(FaultClass::OneWayLink), mover_steps_count, &StepFaults::deafen);
   // The movers then have to unseal the source.
-  if (prng_.below(2) == 0 && cluster.has(FaultClass::Partition))
+  if (prng_.below(2) == 0 && run.plan.has(FaultClass::Partition))
     armed_.emplace_back("seal", &StepFaults::stall_successor);
   arm(storage_fault_.has_value(), aimed_steps.size(), &StepFaults::damage_some_disk);
   // Byzantine nodes know only the instances of a script that is never cancelled.
-  arm(prng_.below(3) == 0 && !cluster.plan.faults.empty() && cluster.faulty.empty(),
-      mover_steps_count, &StepFaults::cancel);
+  arm(prng_.below(3) == 0 && !run.plan.faults.empty() && run.faulty.empty(), mover_steps_count,
+      &StepFaults::cancel);
+  if (prng_.below(3) == 0 && run.plan.has_operator)
+    armed_.emplace_back("change", &StepFaults::cancel_change);
 }
 
 std::vector<std::string> StepFaults::declared_notes() {
@@ -75,15 +75,15 @@ void StepFaults::on_request(PrincipalId node, const Request& request) {
     return;
   const auto method = decode_handover_method(resp::parts_of_call(request.value).method);
   if (!method || method->step == HandoverStep::Inspect) return;
-  if (cluster_.has(FaultClass::Duplicate) && prng_.below(2) == 0)
+  if (run_.plan.has(FaultClass::Duplicate) && prng_.below(2) == 0)
     send_late(request.instance, SharedBytes{request.value}, 30ms * (1 << prng_.below(8)));
-  if (method->step == HandoverStep::Unseal) notes_.emplace_back("apply_unsealed");
+  if (method->step == HandoverStep::Unseal) ++run_.notes["apply_unsealed"];
   on_moment({aimed_name(method->step), node, method->successor});
 }
 
 /// A client's last call before a step is logged once more after it, as a retry would be.
 void StepFaults::on_decide(const NodeOutput::Decided& decided) {
-  if (!cluster_.has(FaultClass::Duplicate)) return;
+  if (!run_.plan.has(FaultClass::Duplicate)) return;
   if (!decode_handover_method(decided.value)) {
     if (session_call_of(decided.value)) last_calls_.insert_or_assign(decided.instance, decided);
   } else if (const auto last = last_calls_.extract(decided.instance)) {
@@ -109,23 +109,21 @@ void StepFaults::on_moment(const Moment& moment) {
 
 void StepFaults::within(Duration most, const SimulatedHosts::Task& task) {
   ++scheduled_;
-  cluster_.hosts.schedule(draw_up_to(prng_, most), [this, task] {
+  run_.hosts.schedule(draw_up_to(prng_, most), [this, task] {
     --scheduled_;
     task();
   });
 }
 
 void StepFaults::restart_later(PrincipalId node) {
-  within(prng_.below(4) == 0 ? 6000ms : 500ms, [this, node] {
-    if (!cluster_.world.alive(node)) cluster_.world.restart(node);
-  });
+  within(prng_.below(4) == 0 ? 6000ms : 500ms, [this, node] { run_.nodes.start(node); });
 }
 
 /// The victims are the node that makes the step, or any one node, or all of them.
 void StepFaults::crash(const Moment& moment) {
-  std::vector<PrincipalId> victims = cluster_.nodes.running();
-  if (!cluster_.runs(moment.node)) return;
-  const Deployment& deployment = cluster_.nodes.version(moment.node).tables->deployment;
+  std::vector<PrincipalId> victims = run_.nodes.running();
+  if (!run_.world.alive(moment.node)) return;
+  const Deployment& deployment = run_.nodes.tables_of(moment.node).deployment;
   const ObjectEntry* const successor = deployment.object(moment.successor);
   const ObjectEntry* const source =
       successor == nullptr ? nullptr : deployment.object(successor->predecessor);
@@ -133,25 +131,27 @@ void StepFaults::crash(const Moment& moment) {
   if (scope == 1) victims = {victims[prng_.below(victims.size())]};
   if (scope == 2 || abandons_mover_) victims = {moment.node};
   if (abandons_mover_ && source != nullptr && crashable_.contains(moment.node) &&
-      (source->callers() & successor->callers()).size() >= 3)
+      (source->callers() & successor->callers()).size() >= 3) {
     abandoned_ = {moment.node, moment.successor};
+    abandoned_at_ = run_.world.now();
+    run_.nodes.hold(moment.node, true);
+  }
   std::erase_if(victims, [&](PrincipalId node) { return !crashable_.contains(node); });
   for (const PrincipalId node : victims) {
-    cluster_.world.crash(node, may_tear());
+    run_.nodes.kill(node, true);
     restart_later(node);
   }
-  if (!victims.empty()) notes_.push_back(crash_note(moment.step));
+  if (!victims.empty()) ++run_.notes[crash_note(moment.step)];
 }
 
 /// The node's calls take effect, but it gets no answers and repeats them.
 void StepFaults::deafen(const Moment& /*moment*/) {
-  const std::optional<PrincipalId> deaf =
-      cluster_.draw_node(prng_, [](PrincipalId) { return true; });
+  const std::optional<PrincipalId> deaf = run_.draw_node(prng_);
   if (deaf) block_links_to({*deaf}, 2s);
 }
 
 void StepFaults::stall_successor(const Moment& moment) {
-  const revision::Revision& latest = cluster_.nodes.latest();
+  const revision::Revision& latest = run_.latest;
   const revision::InstanceRecord* const successor = latest.instance(moment.successor);
   const auto* const source =
       successor == nullptr ? nullptr : latest.instance(successor->predecessor);
@@ -161,8 +161,8 @@ void StepFaults::stall_successor(const Moment& moment) {
 void StepFaults::block_links_to(const PrincipalSet& nodes, Duration most) {
   const auto block = [this, nodes](bool is_blocked) {
     for (const PrincipalId to : nodes.members()) {
-      for (PrincipalId from{0}; from.value < cluster_.world.nodes_count(); ++from.value) {
-        if (from != to) cluster_.world.network().block(from, to, is_blocked);
+      for (PrincipalId from{0}; from.value < run_.world.nodes_count(); ++from.value) {
+        if (from != to) run_.world.network().block(from, to, is_blocked);
       }
     }
   };
@@ -171,44 +171,31 @@ void StepFaults::block_links_to(const PrincipalSet& nodes, Duration most) {
 }
 
 void StepFaults::damage_some_disk(const Moment& /*moment*/) {
-  const std::optional<PrincipalId> node =
-      cluster_.draw_node(prng_, [](PrincipalId) { return true; });
-  if (node && damage(*storage_fault_, *node, prng_)) restart_later(*node);
+  const std::optional<PrincipalId> node = run_.draw_node(prng_);
+  if (!node || !run_.storage.inject(*storage_fault_, *node, prng_)) return;
+  ++run_.notes["apply_disk_damaged"];
+  restart_later(*node);
 }
 
-bool StepFaults::damage(FaultClass fault, PrincipalId node, Prng& prng) {
-  if (storage_ || !cluster_.runs(node) || !crashable_.contains(node)) return false;
-  damaged_tables_ = cluster_.nodes.version(node).tables;
-  StorageFaults faults{cluster_.world, *damaged_tables_, true};
-  faults.limit_to([](PrincipalId) { return true; });
-  if (!faults.inject(fault, node, prng)) return false;
-  storage_.emplace(std::move(faults));
-  if (fault == FaultClass::Wiped || fault == FaultClass::RolledBack) cluster_.nodes.roll_back(node);
-  notes_.emplace_back("apply_disk_damaged");
-  return true;
+void StepFaults::poll() {
+  // A node that waits after a torn append or a loss may need every other member.
+  const bool needs_all =
+      run_.world.now() > abandoned_at_ + 10s && !run_.storage.not_voting(run_.faulty).empty();
+  if (!abandoned_ || (!watch_.is_over(abandoned_->second) && !needs_all)) return;
+  run_.nodes.release(abandoned_->first);
+  abandoned_.reset();
 }
 
-void StepFaults::on_crashed(PrincipalId node) {
-  if (storage_) storage_->on_crashed(node);
-}
-
-std::vector<NodeOutput::Noted> StepFaults::credible(PrincipalId node,
-                                                    std::vector<NodeOutput::Noted> notes) const {
-  if (!storage_ || !storage_->is_damaged(node)) return notes;
-  std::erase_if(notes, [&](const NodeOutput::Noted& noted) {
-    const InstanceRoute* const route = damaged_tables_->instance(noted.instance);
-    return route != nullptr && route->on_data_loss == OnDataLoss::Refuse;
-  });
-  return storage_->without_unsent_promises(node, std::move(notes));
+void StepFaults::cancel_change(const Moment& moment) {
+  if (run_.world.alive(moment.node))
+    run_.nodes.control(moment.node).revisions()->reconciler().cancel([](const Status&) {});
 }
 
 /// Either the operator cancels, or a mover that has lost its patience.
 void StepFaults::cancel(const Moment& moment) {
-  const revision::InstanceRecord* const successor =
-      cluster_.nodes.latest().instance(moment.successor);
-  if (successor == nullptr || !cluster_.runs(moment.node)) return;
-  if (prng_.below(3) == 0)
-    return cluster_.nodes.reconciler(moment.node).cancel([](const Status&) {});
+  const revision::InstanceRecord* const successor = run_.latest.instance(moment.successor);
+  if (successor == nullptr || !run_.world.alive(moment.node)) return;
+  if (prng_.below(3) == 0) return cancel_change(moment);
   const HandoverMethod method{HandoverStep::Cancel, moment.successor,
                               static_cast<std::uint64_t>(CancelReason::Stalled)};
   send_late(successor->predecessor,
@@ -217,15 +204,14 @@ void StepFaults::cancel(const Moment& moment) {
 }
 
 void StepFaults::send_late(InstanceId instance, const SharedBytes& call, Duration most) {
-  cluster_.hosts.schedule(draw_up_to(prng_, most), [this, instance, call] {
-    const auto node = cluster_.draw_node(prng_, [&](PrincipalId each) {
-      const ObjectEntry* const entry =
-          cluster_.nodes.version(each).tables->deployment.object(instance);
+  run_.hosts.schedule(draw_up_to(prng_, most), [this, instance, call] {
+    const auto node = run_.draw_node(prng_, [&](PrincipalId each) {
+      const ObjectEntry* const entry = run_.nodes.tables_of(each).deployment.object(instance);
       return entry != nullptr && entry->callers().contains(each);
     });
     if (node)
-      cluster_.world.submit(*node, instance, RequestId{++late_calls_ << 32 | late_request},
-                            port_engine_unwrapped, call);
+      run_.world.submit(*node, instance, RequestId{++late_calls_ << 32 | late_request},
+                        port_engine_unwrapped, call);
   });
 }
 

@@ -3,141 +3,152 @@
 
 #include <set>
 
-#include "core/api/call.h"
+#include "apps/lab/operations/restore_check.h"
+#include "apps/service/backup/backup_settings.h"
 #include "core/kernel/recovery/guard.h"
-#include "core/objects/session_object.h"
+#include "core/kernel/recovery/history_exchange.h"
 
 namespace parley::operations {
 namespace {
 
-constexpr Duration key_write_timeout = 500ms;
-
-std::optional<Bytes> set_method(const Object& object, std::uint64_t key) {
-  return object.parse_method("set operator" + std::to_string(key) + " 1");
-}
-
-std::optional<Bytes> get_method(const Object& object, std::uint64_t key) {
-  return object.parse_method("get operator" + std::to_string(key));
+/// Nullopt if the node shows no replica. Only the bytes count, and not their order, unless the
+/// object's snapshots are canonical.
+std::optional<std::uint64_t> digest_at(const RunContext& run, PrincipalId node,
+                                       const ObjectEntry& object) {
+  if (run.applied(node, object.instance) == 0 ||
+      run.nodes.tables_of(node).instance(object.instance) == nullptr)
+    return std::nullopt;
+  const Object* const replica = run.hosts.service(node).replica(object.instance);
+  if (replica == nullptr) return std::nullopt;
+  Bytes state;
+  replica->snapshot(state);
+  const Plugin& type =
+      *run.current->plugins_of(object).find(PARLEY_KIND_OBJECT, object.object.name);
+  if ((type.descriptor->guarantees & PARLEY_GUARANTEE_CANONICAL) == 0) std::ranges::sort(state);
+  return fingerprint(state);
 }
 
 }  // namespace
 
-const Object& FinalStates::initial_state(InstanceId object) const {
-  const Object& outer = *cluster_.tables.initial_state(object);
-  const auto* sessions = dynamic_cast<const SessionObject*>(&outer);
-  return sessions == nullptr ? outer : sessions->inner();
+void FinalStates::poll() {
+  constexpr std::uint64_t polls_per_write = 4;
+  check_replays();
+  // A replica that has diverged is compared only after a write.
+  if (writes_ && prng_.below(polls_per_write) == 0 &&
+      (!calm_at_ || (run_.has_diverged && prng_.below(8) == 0)))
+    markers_.write(prng_);
+  is_done_ = calm_at_ && !run_.is_applying && unsettled().empty();
+  if (!is_done_) return run_.hosts.schedule(20ms, [this] { poll(); });
+  for (const InstanceRoute& object : run_.objects()) check(object);
 }
 
-void FinalStates::write(Prng& prng) {
-  const std::uint64_t key = ++writes_;
-  for (const InstanceRoute& object : cluster_.objects()) {
-    const std::optional<Bytes> method = set_method(initial_state(object.id), key);
-    if (!method || !get_method(initial_state(object.id), key)) continue;
-    const PrincipalId node = object.hosts.members()[prng.below(object.hosts.size())];
-    if (!cluster_.world.alive(node)) continue;
-    cluster_.hosts.service(node).submit(
-        {object.id, port_call, encode_call(Call{.timeout = key_write_timeout, .method = *method})},
-        [this, id = object.id, key](const ServiceAnswer& answer) {
-          const auto result = answer.value ? decode_result(*answer.value) : std::nullopt;
-          if (result && result->kind == CallResultKind::Ok) acknowledged_[id].push_back(key);
-        });
+/// Only a user's plugin can change under a log.
+void FinalStates::check_replays() {
+  for (const ObjectEntry& object : run_.current->deployment.objects) {
+    if (run_.has_diverged || !has_users_plugin(object, run_.current->plugins_of(object))) continue;
+    for (const PrincipalId node : (object.hosts() - run_.faulty).members()) {
+      const std::optional<std::uint64_t> digest = digest_at(run_, node, object);
+      if (!digest || run_.storage.is_stray(node)) continue;
+      const std::uint64_t position = run_.applied(node, object.instance);
+      if (digests_.try_emplace({object.instance, position}, *digest).first->second == *digest)
+        continue;
+      run_.violate(Violation{"one_state_per_position",
+                             object.name + ": expected the earlier state at position " +
+                                 std::to_string(position) + " on " + run_.name(node) +
+                                 ", found another"});
+    }
   }
+}
+
+PrincipalSet FinalStates::hosts_of(const InstanceRoute& object) const {
+  return object.hosts - run_.current->deployment.removed() - run_.faulty;
 }
 
 /// The members according to the host that has applied the most, or with the latest epoch.
 PrincipalSet FinalStates::members_of(const InstanceRoute& object) const {
   const auto progress = [&](PrincipalId host) {
-    return std::pair{cluster_.applied(host, object.id),
-                     cluster_.world.kernel(host)->membership(object.id)->epoch};
+    return std::pair{run_.applied(host, object.id),
+                     run_.world.kernel(host)->membership(object.id)->epoch};
   };
-  const PrincipalId latest = std::ranges::max(object.hosts.members(), {}, progress);
-  return cluster_.world.kernel(latest)->membership(object.id)->members;
+  const PrincipalId latest = std::ranges::max(hosts_of(object).members(), {}, progress);
+  return run_.world.kernel(latest)->membership(object.id)->members & hosts_of(object);
 }
 
 std::string FinalStates::unsettled() const {
-  for (const InstanceRoute& object : cluster_.objects()) {
+  if (!run_.storage.damaged().empty()) return " the repair of a disk";
+  for (const InstanceRoute& object : run_.objects()) {
     std::uint64_t latest = 0;
-    for (const PrincipalId host : object.hosts.members()) {
-      if (!cluster_.votes(host, object.id))
-        return " node " + cluster_.name(host) + " does not vote";
-      const RecoveryGuard* guard = cluster_.world.kernel(host)->recovery_guard();
+    for (const PrincipalId host : hosts_of(object).members()) {
+      if (!run_.votes(host, object.id)) return " node " + run_.name(host) + " does not vote";
+      const RecoveryGuard* guard = run_.world.kernel(host)->recovery_guard();
       if (guard != nullptr && guard->suspects_fork(object.id))
-        return " node " + cluster_.name(host) + " suspects a conflict";
-      latest = std::max(latest, cluster_.applied(host, object.id));
+        return " node " + run_.name(host) + " suspects a conflict";
+      latest = std::max(latest, run_.applied(host, object.id));
     }
     for (const PrincipalId member : members_of(object).members()) {
-      const auto* exchange = histories::HistoryExchange::of(*cluster_.world.kernel(member));
+      const auto* exchange = histories::HistoryExchange::of(*run_.world.kernel(member));
       if (exchange != nullptr && exchange->find(object.id) != nullptr &&
-          cluster_.history(member, object.id) == nullptr) {
-        return " node " + cluster_.name(member) + " has no history id for " + object.name;
+          run_.history(member, object.id) == nullptr) {
+        return " node " + run_.name(member) + " has no history id for " + object.name;
       }
       // After a restart, no member may know yet that the end of its log is committed.
-      const ReplicaStatus status = cluster_.status(member, object.id);
+      const ReplicaStatus status = run_.status(member, object.id);
       if (status.committed < std::max(latest, status.last))
-        return " node " + cluster_.name(member) + " lags behind in " + object.name;
+        return " node " + run_.name(member) + " lags behind in " + object.name;
     }
+    if (run_.has_diverged && count_states(object) > 1)
+      return " the rebuild of a replica of " + object.name;
   }
-  return {};
+  const auto& backup = run_.tables.deployment.backup;
+  const bool is_due =
+      backup != nullptr && 4 * backup->interval < run_.ticks(run_.plan.progress_ticks);
+  return is_due ? outdated_backups(run_, calm_at_.value_or(Duration{})) : "";
 }
 
-void FinalStates::check_writes(const InstanceRoute& object, PrincipalId member,
-                               const Object& replica) {
-  const std::unique_ptr<Object> expected = initial_state(object.id).clone();
-  const std::unique_ptr<Object> found = replica.clone();
-  for (const std::uint64_t key : acknowledged_[object.id]) {
-    expected->apply(*set_method(*expected, key));
-    const Bytes get = *get_method(*expected, key);
-    ++writes_checked_;
-    if (found->describe(found->apply(get)) == expected->describe(expected->apply(get))) continue;
-    return cluster_.violate(
-        {"writes_kept", object.name + ": expected the acknowledged key operator" +
-                            std::to_string(key) + " on " + cluster_.name(member) + ", found none"});
-  }
+std::size_t FinalStates::count_states(const InstanceRoute& object) const {
+  std::set<std::uint64_t> digests;
+  members_of(object).for_each([&](PrincipalId member) {
+    if (const auto digest = digest_at(run_, member, *run_.current->deployment.object(object.id)))
+      digests.insert(*digest);
+  });
+  return digests.size();
 }
 
-void FinalStates::check() {
-  for (const InstanceRoute& object : cluster_.objects()) {
-    std::set<Bytes> states;
-    members_of(object).for_each([&](PrincipalId member) {
-      const Object* replica = cluster_.hosts.service(member).replica(object.id);
-      if (replica == nullptr || cluster_.applied(member, object.id) == 0) return;
-      check_writes(object, member, *replica);
-      Bytes state;
-      replica->snapshot(state);
-      if (!states.empty()) ++states_compared_;
-      states.insert(std::move(state));
-    });
-    if (states.size() > 1) {
-      cluster_.violate({"states_equal", object.name +
-                                            ": expected one state on all members, found " +
-                                            std::to_string(states.size())});
-    }
-    std::set<std::uint64_t> ids;
-    object.hosts.for_each([&](PrincipalId host) {
-      const histories::HistoryState* history = cluster_.history(host, object.id);
-      if (history == nullptr) return;
-      ids.insert(history->id);
-      ++ids_compared_;
-    });
-    if (ids.size() > 1) {
-      cluster_.violate({"one_history", object.name + ": expected one history id, found " +
-                                           std::to_string(ids.size())});
+void FinalStates::check(const InstanceRoute& object) {
+  const ObjectEntry& entry = *run_.current->deployment.object(object.id);
+  std::size_t replicas = 0;
+  for (const PrincipalId member : members_of(object).members()) {
+    const Object* replica = run_.hosts.service(member).replica(object.id);
+    if (replica == nullptr || run_.applied(member, object.id) == 0) continue;
+    if (replicas++ > 0) ++states_compared_;
+    const std::vector<bool> present = markers_.find_in(entry, *replica);
+    writes_checked_ += present.size();
+    for (std::size_t i = 0; i < present.size(); ++i) {
+      if (present[i]) continue;
+      return run_.violate(
+          Violation{"writes_kept", object.name + ": expected the acknowledged key " +
+                                       markers_.acknowledged(entry)[i].key + " on " +
+                                       run_.name(member) + ", found none"});
     }
   }
+  if (const std::size_t states = count_states(object); states > 1)
+    run_.violate(Violation{
+        "states_equal",
+        object.name + ": expected one state on all members, found " + std::to_string(states)});
 }
 
-std::vector<CheckTally> FinalStates::tallies() const {
-  return {{.name = "writes_kept",
-           .evaluations = writes_checked_,
-           .unit = "write",
-           .why_not = "no object with `set` and `get` showed its replicas"},
-          {.name = "states_equal",
-           .evaluations = states_compared_,
-           .why_not = "no backend showed the replicas of two members"},
-          {.name = "one_history",
-           .evaluations = ids_compared_,
-           .unit = "id",
-           .why_not = "no node had a history id"}};
+void FinalStates::finish(RunReport& report) {
+  run_.add_checks(report, {{.name = "writes_kept",
+                            .evaluations = writes_checked_,
+                            .unit = "write",
+                            .why_not = "no object with `set` and `get` showed its replicas"},
+                           {.name = "states_equal",
+                            .evaluations = states_compared_,
+                            .why_not = "no backend showed the replicas of two members"}});
+  if (!digests_.empty())
+    run_.add_checks(report, {{.name = "one_state_per_position", .evaluations = digests_.size()}});
+  if (run_.tables.deployment.backup != nullptr)
+    run_.add_checks(report, {check_restores(run_, markers_, prng_)});
 }
 
 }  // namespace parley::operations

@@ -9,8 +9,8 @@
 
 namespace parley::operations {
 
-MemberCommands::MemberCommands(const OperatedCluster& cluster) : cluster_(cluster) {
-  for (const InstanceRoute& object : cluster.objects()) {
+MemberCommands::MemberCommands(RunContext& run) : run_(run) {
+  for (const InstanceRoute& object : run.objects()) {
     if (wire_from(port_configuration, object.wires) == nullptr) {
       members_[object.id] = object.membership->members;
     } else {
@@ -19,28 +19,27 @@ MemberCommands::MemberCommands(const OperatedCluster& cluster) : cluster_(cluste
   }
 }
 
-/// In place of the host's pings, a node sees every peer that it can reach in both directions.
+/// The changer sees its peers through the node's pings. This only notes what it has seen.
 MemberChanger& MemberCommands::changer_of(PrincipalId node) {
-  const auto progress = [this, node](InstanceId object, PrincipalId peer,
-                                     Duration) -> std::optional<std::uint64_t> {
-    const Network& network = cluster_.world.network();
-    const bool answers = cluster_.votes(peer, object) && !network.blocked(node, peer) &&
-                         !network.blocked(peer, node);
-    const std::uint64_t applied = cluster_.applied(peer, object);
+  const auto progress = [this, pings = run_.nodes.control(node).health().progress()](
+                            InstanceId object, PrincipalId peer,
+                            Duration since) -> std::optional<std::uint64_t> {
+    const bool is_mutant =
+        run_.simulator.options().operator_mutation == OperatorMutation::RemovesAtOnce;
+    const std::optional<std::uint64_t> answer =
+        is_mutant ? run_.applied(peer, object) : pings(object, peer, since);
+    const std::uint64_t applied = answer.value_or(0);
     if (peer == command_->change.who) {
-      const auto is_ahead = [&](PrincipalId host) {
-        return cluster_.applied(host, object) > applied;
-      };
-      leaver_was_ready_ = leaver_was_ready_ != false && answers &&
+      const auto is_ahead = [&](PrincipalId host) { return run_.applied(host, object) > applied; };
+      leaver_was_ready_ = leaver_was_ready_ != false && answer &&
                           std::ranges::none_of(command_->object->hosts.members(), is_ahead);
     }
-    if (cluster_.mutation == OperatorMutation::RemovesAtOnce) return 0;
-    return answers ? std::optional{applied} : std::nullopt;
+    return is_mutant ? 0 : answer;
   };
   std::unique_ptr<MemberChanger>& changer = changers_[node];
   if (!changer) {
-    changer = std::make_unique<MemberChanger>(cluster_.hosts.service(node).driver(),
-                                              cluster_.tables, progress);
+    changer =
+        std::make_unique<MemberChanger>(run_.hosts.service(node).driver(), run_.tables, progress);
   }
   return *changer;
 }
@@ -55,11 +54,11 @@ bool MemberCommands::pursue(const InstanceRoute& object, const MemberChange& cha
   const std::vector<PrincipalId> hosts = object.hosts.members();
   const PrincipalId node =
       std::exchange(command_->leader, std::nullopt).value_or(hosts[prng.below(hosts.size())]);
-  if (!cluster_.votes(node, object.id)) return false;
+  if (!run_.votes(node, object.id)) return false;
   command_->asked = node;
   command_->voters = {};
   for (const PrincipalId host : hosts) {
-    if (cluster_.votes(host, object.id)) command_->voters.insert(host);
+    if (run_.votes(host, object.id)) command_->voters.insert(host);
   }
   leaver_was_ready_.reset();
   changer_of(node).change(object, change,
@@ -107,35 +106,33 @@ std::optional<PrincipalSet> MemberCommands::proposed_members(const Request& requ
 
 void MemberCommands::on_step(PrincipalId node, const NodeInput& input) {
   if (!command_ || command_->change.adds) return;
-  if (cluster_.votes(node, command_->object->id)) command_->voters.insert(node);
+  if (run_.votes(node, command_->object->id)) command_->voters.insert(node);
   const auto* request = std::get_if<Request>(&input);
   if (request == nullptr || command_->asked != node || leaver_was_ready_ != true) return;
   const std::optional<PrincipalSet> next = proposed_members(*request);
   if (!next) return;
   ++removals_checked_;
   if ((*next & command_->voters).size() >= majority(next->size())) return;
-  cluster_.violate({"removal_keeps_quorum",
-                    command_->object->name + ": expected the removal of " +
-                        cluster_.name(command_->change.who) +
-                        " to wait for a quorum of the remaining members, found it submitted"});
+  run_.violate(Violation{"removal_keeps_quorum",
+                         command_->object->name + ": expected the removal of " +
+                             run_.name(command_->change.who) +
+                             " to wait for a quorum of the remaining members, found it submitted"});
 }
 
 /// Whether a replica of the master shows that the state is on as many members as `now` calls for.
 bool MemberCommands::has_reached_floor(InstanceId object, const Membership& now) const {
-  const InstanceId master =
-      wire_from(port_configuration, cluster_.tables.instance(object)->wires)->to;
-  return std::ranges::any_of(
-      cluster_.tables.instance(master)->hosts.members(), [&](PrincipalId node) {
-        const Object* const replica =
-            cluster_.votes(node, master) ? cluster_.hosts.service(node).replica(master) : nullptr;
-        if (replica == nullptr) return false;
-        const auto answer = decode_configuration_answer(
-            replica->clone()->apply(encode_configuration(ConfigurationCall{.instance = object})));
-        return answer && answer->completed >= now.epoch &&
-               std::ranges::all_of(answer->epochs, [&](const Membership& each) {
-                 return each.members.size() >= now.members.size();
-               });
-      });
+  const InstanceId master = wire_from(port_configuration, run_.tables.instance(object)->wires)->to;
+  return std::ranges::any_of(run_.tables.instance(master)->hosts.members(), [&](PrincipalId node) {
+    const Object* const replica =
+        run_.votes(node, master) ? run_.hosts.service(node).replica(master) : nullptr;
+    if (replica == nullptr) return false;
+    const auto answer = decode_configuration_answer(
+        replica->clone()->apply(encode_configuration(ConfigurationCall{.instance = object})));
+    return answer && answer->completed >= now.epoch &&
+           std::ranges::all_of(answer->epochs, [&](const Membership& each) {
+             return each.members.size() >= now.members.size();
+           });
+  });
 }
 
 /// Under a master, a write may be on only as many disks as the floor, and these may be any hosts.
@@ -147,26 +144,27 @@ bool MemberCommands::stays_above_floors(const PrincipalSet& lost) const {
     std::size_t size = now.members.size() - (removes ? 1 : 0);
     if (before.size() < size && !has_reached_floor(entry.first, now)) size = before.size();
     if (size <= 1) return (lost & (now.members | before)).empty();
-    return (lost & cluster_.tables.instance(entry.first)->hosts).size() < majority(size);
+    return (lost & run_.tables.instance(entry.first)->hosts).size() < majority(size);
   });
 }
 
-bool MemberCommands::tolerates(const PrincipalSet& lost) const {
-  if (!stays_above_floors(lost)) return false;
+Redundancy MemberCommands::without(const PrincipalSet& lost) const {
   const auto has_quorum = [&](const PrincipalSet& members) {
     return (members - lost).size() >= majority(members.size());
   };
-  return std::ranges::all_of(members_, [&](const auto& entry) {
-    const PrincipalSet& now = entry.second;
+  Redundancy left = stays_above_floors(lost) ? Redundancy::Enough : Redundancy::MayStop;
+  for (const auto& [object, now] : members_) {
+    const PrincipalSet who = command_ && command_->object->id == object
+                                 ? PrincipalSet{command_->change.who}
+                                 : PrincipalSet{};
+    if (!has_quorum(now | who) || !has_quorum(now - who)) return Redundancy::Exceeded;
     // Until the commit of a removal is on their disks, recovering members count the removed node.
-    const auto previous = previous_members_.find(entry.first);
+    const auto previous = previous_members_.find(object);
     if (previous != previous_members_.end() &&
         (lost & (now | previous->second)).size() >= majority(now.size()))
-      return false;
-    if (!command_ || command_->object->id != entry.first) return has_quorum(now);
-    const PrincipalSet who{command_->change.who};
-    return has_quorum(now | who) && has_quorum(now - who);
-  });
+      left = Redundancy::MayStop;
+  }
+  return left;
 }
 
 }  // namespace parley::operations

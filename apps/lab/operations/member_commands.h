@@ -5,15 +5,15 @@
 // submitted while the remaining members lack a quorum.
 #pragma once
 
-#include "apps/lab/operations/operated_cluster.h"
+#include "apps/lab/run/run_context.h"
 #include "apps/service/member_changer.h"
 
 namespace parley::operations {
 
 class MemberCommands {
  public:
-  /// `cluster` outlives it.
-  explicit MemberCommands(const OperatedCluster& cluster);
+  /// `run` outlives it.
+  explicit MemberCommands(RunContext& run);
 
   /// Makes an attempt unless one is in flight. Returns true once the change has been made.
   bool pursue(const InstanceRoute& object, const MemberChange& change, Prng& prng);
@@ -21,7 +21,7 @@ class MemberCommands {
   void on_crashed(PrincipalId node);
 
   /// Whether a majority is left without these nodes, before and after the change in progress.
-  bool tolerates(const PrincipalSet& lost) const;
+  Redundancy without(const PrincipalSet& lost) const;
   std::uint64_t removals_checked() const { return removals_checked_; }
 
  private:
@@ -46,7 +46,7 @@ class MemberCommands {
   void on_answer(const MembersAnswer& answer);
   std::optional<PrincipalSet> proposed_members(const Request& request) const;
 
-  const OperatedCluster& cluster_;
+  RunContext& run_;
   std::map<InstanceId, Mastered> mastered_;
   std::map<PrincipalId, std::unique_ptr<MemberChanger>> changers_;
   /// Of the objects whose members only the operator changes.

@@ -5,7 +5,6 @@
 #include <algorithm>
 
 #include "apps/lab/operations/simulated_operator.h"
-#include "apps/service/leader_placement.h"
 
 namespace parley::operations {
 namespace {
@@ -23,14 +22,16 @@ constexpr std::size_t smallest_redundant_size = 3;
 void SimulatedOperator::draw_script() {
   all_.for_each([&](PrincipalId node) {
     const Duration most = prng_.below(3) == 0 ? late_start_max : prompt_start_max;
-    cluster_.hosts.schedule(Duration{prng_.between(0, most.count())},
-                            [this, node] { start(node); });
+    run_.hosts.schedule(Duration{prng_.between(0, most.count())}, [this, node] { start(node); });
   });
-  if (prng_.below(3) == 0) planned_old_ = old_release_ = all_;
-  const InstanceRoute& object = cluster_.objects().front();
+  if (prng_.below(3) == 0 && run_.script == nullptr) planned_old_ = all_;
+  planned_old_.for_each(
+      [&](PrincipalId node) { run_.nodes.machine(node).lacks_history_ids = true; });
+  const InstanceRoute& object = run_.objects().front();
   const PrincipalSet founders = planned_members_ = object.membership->members;
   std::vector<PrincipalId> spare;
-  if (has_changing_members(cluster_.tables, object)) spare = shuffled(object.hosts - founders);
+  if (run_.script == nullptr && has_changing_members(run_.tables, object))
+    spare = shuffled(object.hosts - founders);
   const auto add_spare = [&] {
     add_change(spare.back(), true);
     spare.pop_back();
@@ -79,17 +80,17 @@ void SimulatedOperator::add_interlude() {
 void SimulatedOperator::add_change(PrincipalId node, bool adds) {
   planned_members_.erase(node);
   if (adds) planned_members_.insert(node);
-  const InstanceRoute& first = cluster_.objects().front();
-  for (const InstanceRoute& object : cluster_.objects()) {
+  const InstanceRoute& first = run_.objects().front();
+  for (const InstanceRoute& object : run_.objects()) {
     const bool follows =
         object.hosts == first.hosts && object.membership->members == first.membership->members;
-    if (!follows || !has_changing_members(cluster_.tables, object)) continue;
+    if (!follows || run_.script != nullptr || !has_changing_members(run_.tables, object)) continue;
     if (adds) {
       // The runbook adds only a node that is ready.
-      script_.push_back({"wait for " + cluster_.name(node),
-                         [this, node] { return !cluster_.storage.damaged().contains(node); }});
+      script_.push_back({"wait for " + run_.name(node),
+                         [this, node] { return !run_.storage.damaged().contains(node); }});
     }
-    script_.push_back({object.name + (adds ? " add " : " remove ") + cluster_.name(node),
+    script_.push_back({object.name + (adds ? " add " : " remove ") + run_.name(node),
                        [this, &object, node, adds] {
                          return commands_.pursue(object, {adds, node}, prng_);
                        }});
@@ -102,8 +103,8 @@ void SimulatedOperator::add_removal_during_repair() {
   const std::vector<PrincipalId> members = shuffled(planned_members_);
   add_action([this, node = members[0]] {
     if (!empty_disk(node)) stop(node);
-    cluster_.hosts.schedule(Duration{prng_.between(0, short_outage_max.count())},
-                            [this, node] { start(node); });
+    run_.hosts.schedule(Duration{prng_.between(0, short_outage_max.count())},
+                        [this, node] { start(node); });
   });
   add_change(members[1], false);
   add_change(members[1], true);
@@ -119,27 +120,14 @@ void SimulatedOperator::add_restart() {
   }
 }
 
-/// As on SIGTERM. The node takes every peer that votes for reachable, which it may not be.
 void SimulatedOperator::add_graceful_restart(PrincipalId node) {
-  const auto has_left = [this, node] {
-    bool waits = false;
-    for (const InstanceRoute& object : cluster_.objects()) {
-      if (!object.hosts.contains(node) || !cluster_.votes(node, object.id)) continue;
-      LeadershipTransfer transfer{.is_stopping = true};
-      object.hosts.for_each([&](PrincipalId peer) {
-        if (peer != node && cluster_.votes(peer, object.id)) transfer.candidates.insert(peer);
-      });
-      if (pursue_transfer(cluster_.hosts.service(node).driver(), object.id, transfer)) waits = true;
-    }
-    return !waits || cluster_.world.now() >= step_began_ + short_outage_max;
-  };
-  script_.push_back({"stop " + cluster_.name(node), has_left});
-  add_action([this, node] {
-    stop(node);
-    start(node);
-  });
+  add_action([this, node] { run_.nodes.stop(node, true); });
+  script_.push_back({"stop " + run_.name(node), [this, node] {
+                       return run_.world.now() > step_began_ &&
+                              (!run_.world.alive(node) || run_.nodes.control(node).is_running());
+                     }});
   script_.push_back(
-      {"pause", [this] { return cluster_.world.now() >= step_began_ + short_outage_max; }});
+      {"pause", [this] { return run_.world.now() >= step_began_ + short_outage_max; }});
 }
 
 void SimulatedOperator::add_upgrade() {
@@ -147,7 +135,8 @@ void SimulatedOperator::add_upgrade() {
   planned_old_.erase(node);
   add_action([this, node] {
     stop(node);
-    old_release_.erase(node);
+    run_.nodes.machine(node).lacks_history_ids =
+        run_.simulator.options().operator_mutation == OperatorMutation::NoHistoryIds;
     if (!retired_.contains(node)) start(node);
   });
   add_pause(short_outage_max);
@@ -155,7 +144,7 @@ void SimulatedOperator::add_upgrade() {
 
 /// Empties as many disks as the cluster tolerates, and starts their nodes out of reach of the rest.
 void SimulatedOperator::add_emptied_disks() {
-  const PrincipalSet founders = cluster_.objects().front().membership->members;
+  const PrincipalSet founders = run_.objects().front().membership->members;
   add_action([this, nodes = shuffled(prng_.below(3) == 0 ? all_ : founders)] {
     for (const PrincipalId node : nodes) {
       if (empty_disk(node)) emptied_.insert(node);
@@ -169,29 +158,10 @@ void SimulatedOperator::add_emptied_disks() {
 
 void SimulatedOperator::add_stray_directory() {
   add_action([this, node = shuffled(all_).front()] {
-    // The only member of another cluster is a quorum there, and may serve until it meets a peer.
-    const auto is_only_member = [&](const InstanceRoute& object) {
-      return object.membership->members == PrincipalSet{node};
-    };
-    const bool is_possible = StorageFaults::candidates(cluster_.tables).contains(node) &&
-                             cluster_.tables.deployment.programs.empty() &&
-                             !old_release_.contains(node);
-    if (!is_possible || !may_lose(node) || !cluster_.storage.damaged().empty() ||
-        std::ranges::any_of(cluster_.objects(), is_only_member))
-      return;
-    stop(node);
-    own_disk_ = std::exchange(cluster_.world.disk(node), foreign_disk(node));
-    stray_ = node;
-    ++strays_;
-    start(node);
+    faults_.mount_other_cluster(node, draw_up_to(prng_, long_outage_max), false);
   });
-  add_pause(long_outage_max);
-  add_action([this] {
-    if (!stray_) return;
-    stop(*stray_);
-    cluster_.world.disk(*stray_) = std::exchange(own_disk_, Disk{});
-    start(*std::exchange(stray_, std::nullopt));
-  });
+  script_.push_back(
+      {"wait for the right directory", [this] { return !faults_.has_wrong_directory(); }});
 }
 
 void SimulatedOperator::add_action(std::function<void()> action) {
@@ -203,8 +173,7 @@ void SimulatedOperator::add_action(std::function<void()> action) {
 
 void SimulatedOperator::add_pause(Duration most) {
   const Duration length{prng_.between(0, most.count())};
-  script_.push_back(
-      {"pause", [this, length] { return cluster_.world.now() >= step_began_ + length; }});
+  script_.push_back({"pause", [this, length] { return run_.world.now() >= step_began_ + length; }});
 }
 
 std::vector<PrincipalId> SimulatedOperator::shuffled(const PrincipalSet& nodes) {

@@ -8,28 +8,29 @@
 
 #include <deque>
 
-#include "apps/lab/operations/final_states.h"
+#include "apps/lab/operations/cluster_faults.h"
 #include "apps/lab/operations/member_commands.h"
 
 namespace parley::operations {
 
-class SimulatedOperator {
+class SimulatedOperator final : public Workload {
  public:
-  /// `make_node` also makes the nodes of the other cluster.
-  SimulatedOperator(OperatedCluster cluster, World::MakeNode make_node, std::uint64_t seed);
+  /// The references outlive it.
+  SimulatedOperator(RunContext& run, ClusterFaults& faults);
 
-  /// Draws the script and starts the nodes. The operator writes keys of its own if `writes` is set.
-  void begin(bool writes);
-  void on_healed() { healed_ = true; }
-  std::optional<Founding> founding_of(PrincipalId node) const;
-  void on_step(PrincipalId node, const NodeInput& input) { commands_.on_step(node, input); }
-  void on_crashed(PrincipalId node) { commands_.on_crashed(node); }
-  /// Whether the node runs on another cluster's directory, so that its decisions mean nothing here.
-  bool is_stray(PrincipalId node) const { return stray_ == node; }
-
-  bool is_done() const { return is_done_; }
-  std::string unfinished() const;
-  void add_tallies(const std::string& disabled, std::vector<CheckTally>& checks) const;
+  /// Draws the script and starts the nodes.
+  void begin() override;
+  void on_step(PrincipalId node, const NodeInput& input,
+               const std::vector<std::uint64_t>& /*chosen*/,
+               const NodeOutput& /*output*/) override {
+    commands_.on_step(node, input);
+  }
+  void on_crashed(PrincipalId node) override { commands_.on_crashed(node); }
+  bool disturbs() const override { return !script_.empty(); }
+  std::string unfinished() const override {
+    return disturbs() ? " the operator's step '" + script_.front().name + "'" : "";
+  }
+  void finish(RunReport& report) override;
 
  private:
   struct Step {
@@ -52,35 +53,26 @@ class SimulatedOperator {
   std::vector<PrincipalId> shuffled(const PrincipalSet& nodes);
 
   void poll();
-  void start(PrincipalId node);
-  void stop(PrincipalId node);
+  void start(PrincipalId node) { run_.nodes.start(node); }
+  void stop(PrincipalId node) { run_.nodes.kill(node); }
   void cut_off(const PrincipalSet& side, bool is_cut);
   void observe_histories();
-  bool may_lose(PrincipalId node) const;
+  Redundancy without(PrincipalId node) const;
   bool empty_disk(PrincipalId node);
-  Disk foreign_disk(PrincipalId node);
 
-  const OperatedCluster cluster_;
-  World::MakeNode make_node_;
-  Prng prng_;
-  MemberCommands commands_{cluster_};
-  FinalStates states_{cluster_};
+  RunContext& run_;
+  ClusterFaults& faults_;
+  Prng prng_{run_.seed ^ 0x6F706572};
+  MemberCommands commands_{run_};
   std::deque<Step> script_;
   Duration step_began_{};
   PrincipalSet all_;
   PrincipalSet planned_members_;  ///< After the steps that have been drawn so far.
-  PrincipalSet planned_old_;      ///< Likewise for `old_release_`.
-  PrincipalSet old_release_;      ///< These nodes start without history ids.
+  PrincipalSet planned_old_;      ///< Likewise, the nodes that start without history ids.
   PrincipalSet retired_;
   PrincipalSet emptied_;
   /// For each node, the nodes that its disk names as having joined every history.
   std::map<PrincipalId, PrincipalSet> witnessed_;
-  std::optional<PrincipalId> stray_;
-  Disk own_disk_;  ///< Of `stray_`.
-  std::uint64_t strays_ = 0;
-  bool writes_ = false;
-  bool healed_ = false;
-  bool is_done_ = false;
 };
 
 }  // namespace parley::operations

@@ -27,7 +27,7 @@ struct CheckText {
   const char* why_not;
 };
 /// In the order of RedisCheck.
-constexpr std::array<CheckText, 9> redis_checks{{
+constexpr std::array<CheckText, 11> redis_checks{{
     {"redis_pipeline_prefix", "command", "no pipeline was sent"},
     {"redis_watch", "transaction", "no transaction was answered"},
     {"redis_key_lifetime", "key", "no key with a deadline was written and read"},
@@ -37,6 +37,8 @@ constexpr std::array<CheckText, 9> redis_checks{{
     {"redis_parked_first", "element", "no element was pushed for a parked client"},
     {"redis_message_order", "message", "no message was received"},
     {"redis_message_durable", "message", "no message was received"},
+    {"redis_user_rules", "command", "no user was created"},
+    {"redis_invalidation", "key", "no tracked key was changed"},
 }};
 
 /// The most advanced correct replica, if all run and the gateway has received all its events.
@@ -93,8 +95,8 @@ std::vector<std::string> RedisWorkload::skipped(const WorkloadPlan& workload,
   return lines;
 }
 
-std::uint64_t RedisWorkload::quota_of(std::uint64_t seed) {
-  return Prng{seed ^ 0x71756F7461}.below(4) == 0 ? small_quota : ample_quota;
+std::uint64_t RedisWorkload::quota_of(std::uint64_t seed, bool may_fill) {
+  return may_fill && Prng{seed ^ 0x71756F7461}.below(4) == 0 ? small_quota : ample_quota;
 }
 
 RedisWorkload::RedisWorkload(World& world, SimulatedHosts& hosts, const Tables& tables,
@@ -104,7 +106,7 @@ RedisWorkload::RedisWorkload(World& world, SimulatedHosts& hosts, const Tables& 
       tables_(tables),
       plan_(workload),
       position_(*object_of(workload, tables)),
-      quota_(quota_of(seed)),
+      quota_(hosts.quota()),
       prng_(seed ^ 0x7265646973) {
   const RespSettings& resp = resp_of(tables.deployment);
   if (resp.object == object_.name && resp.memory_quota > 0) quota_ = resp.memory_quota;
@@ -112,8 +114,9 @@ RedisWorkload::RedisWorkload(World& world, SimulatedHosts& hosts, const Tables& 
 
 /// Each run has its own mix and number of scenarios.
 void RedisWorkload::begin(const Plan& plan) {
+  std::vector<decltype(mix_)::value_type> extras;
   for (const NamedScenario& scenario : all_scenarios) {
-    if (has(scenario.needs)) mix_.push_back(scenario.run);
+    if (has(scenario.needs)) (scenario.is_extra ? extras : mix_).push_back(scenario.run);
   }
   const std::size_t kept = 1 + below(mix_.size());
   while (mix_.size() > kept)
@@ -130,6 +133,12 @@ void RedisWorkload::begin(const Plan& plan) {
             ? healed + draw_delay(2s)
             : plan.tick * prng_.between(plan_.ticks.from, std::max(plan_.ticks.from, last));
     after(at, [this, scenario = mix_[below(mix_.size())]] { scenario(*this); });
+  }
+  // A store that is nearly idle or full has its own bugs to show.
+  const bool has_extras = !is_nearly_idle && !has_small_quota() && each % 2 == 0;
+  for (std::size_t i = 0; has_extras && i < plan_.clients * extras.size(); ++i) {
+    after(plan.tick * prng_.between(plan_.ticks.from, std::max(plan_.ticks.from, last)),
+          [this, scenario = extras[i % extras.size()]] { scenario(*this); });
   }
   // The store must take a write again, whatever the scenarios have left to read.
   audit({"DEL", "progress"}, [](const FlatReply&) {});
@@ -204,13 +213,13 @@ void RedisWorkload::after(Duration delay, Task task) {
   });
 }
 
-SimulatedClient& RedisWorkload::connect() {
+SimulatedClient& RedisWorkload::connect(std::uint64_t lot) {
   SimulatedClient& client = clients_.emplace_back(*this);
   std::vector<SimulatedPort*> serving;
   for (auto& [node, port] : ports_) {
     if (hosts_.entry_called_at(node, object_.instance) != nullptr) serving.push_back(&port);
   }
-  if (!serving.empty()) client.connect(*serving[below(serving.size())]);
+  if (!serving.empty()) client.connect(*serving[lot % serving.size()]);
   return client;
 }
 

@@ -28,6 +28,8 @@ enum class RedisCheck : std::uint8_t {
   ParkedFirst,
   MessageOrder,
   MessageDurable,
+  UserRules,
+  Invalidation,
 };
 
 class RedisWorkload {
@@ -40,7 +42,7 @@ class RedisWorkload {
   /// One line for each scenario or form of command that the backend lacks a capability for.
   static std::vector<std::string> skipped(const WorkloadPlan& workload, const Tables& tables);
   /// What the nodes of that run offer: in some runs so little that the store fills up.
-  static std::uint64_t quota_of(std::uint64_t seed);
+  static std::uint64_t quota_of(std::uint64_t seed, bool may_fill);
 
   /// The references outlive it. Precondition: object_of has a result.
   RedisWorkload(World& world, SimulatedHosts& hosts, const Tables& tables,
@@ -84,7 +86,9 @@ class RedisWorkload {
   /// The final reads wait for such tasks.
   void after(Duration delay, Task task);
   /// A new connection to a random node. It is closed if no node runs. It lives as long as the run.
-  SimulatedClient& connect();
+  SimulatedClient& connect() { return connect(prng_.next()); }
+  /// At one instant, equal lots choose the same node.
+  SimulatedClient& connect(std::uint64_t lot);
   /// Sends the pipeline over a connection of its own.
   void send(const std::vector<Words>& commands, SimulatedClient::Done done);
   /// Passes the reply to a final read to `check`.

@@ -27,11 +27,16 @@ void run_workers(RedisWorkload& workload);
 void run_signal(RedisWorkload& workload);
 /// A subscriber gets committed messages in their order, and none from before its subscription.
 void run_subscriber(RedisWorkload& workload);
+/// Every node enforces a user's rules once their change is acknowledged.
+void run_user(RedisWorkload& workload);
+/// A client that tracks a key gets an invalidation when another client changes it.
+void run_tracking(RedisWorkload& workload);
 
 struct NamedScenario {
   const char* name;
   Scenario run;
   Capability needs;
+  bool is_extra = false;  ///< It runs beside the mix, and takes no share of it.
 };
 
 inline constexpr auto all_scenarios = std::to_array<NamedScenario>({
@@ -42,6 +47,8 @@ inline constexpr auto all_scenarios = std::to_array<NamedScenario>({
     {"workers", run_workers, Capability::Events},
     {"signal", run_signal, Capability::Events},
     {"subscriber", run_subscriber, Capability::Events},
+    {"user", run_user, Capability::WholeState, true},
+    {"tracking", run_tracking, Capability::Events, true},
 });
 
 /// The command in a random form that the backend supports: as it is, in a script, in a transaction,

@@ -29,6 +29,7 @@ class SimulatedClient {
   /// Precondition: the last pipeline has ended.
   void send(const std::vector<Words>& commands, Duration timeout, Done done);
   void close();
+  bool is_open() const { return is_open_; }
   /// Whether it waits for replies.
   bool is_waiting() const { return done_ != nullptr; }
   /// What INFO would tell another client of the same node.

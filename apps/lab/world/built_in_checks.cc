@@ -88,8 +88,11 @@ std::vector<CheckTally> built_in_checks(const Simulator& simulator, const Plan& 
   if (!deployment.objects.empty() || !deployment.topologies.empty()) {
     if (!plan.expect_progress) disabled = "disabled by progress = false in the plan";
     const bool is_awaited = run.callers > 0 || !deployment.topologies.empty();
-    add("progress_after_heal", covered.is_healed && is_awaited ? 1 : 0, "run",
-        "no run had a caller to wait for after the faults were healed");
+    add("progress_after_heal", covered.is_healed && is_awaited && covered.excuse.empty() ? 1 : 0,
+        "run",
+        covered.excuse.empty() ? "no run had a caller to wait for after the faults were healed"
+                               : covered.excuse.c_str());
+    if (!covered.excuse.empty()) checks.back().remarks[covered.excuse] = 1;
   }
   return checks;
 }

@@ -18,7 +18,8 @@ struct BuiltInCoverage {
   std::uint64_t backend_events = 0;
   std::uint64_t damaged_frames = 0;
   std::uint64_t clock_readings = 0;
-  std::optional<std::uint64_t> comparisons{};  ///< nullopt: the nodes do not compare states.
+  std::optional<std::uint64_t> comparisons{};  ///< nullopt: the nodes compared no states.
+  std::string excuse{};  ///< Why progress was not expected of this run, if it was not.
   bool is_healed = false;
   bool applies_changes = false;  ///< Such a run lacks the checks that assume fixed instances.
 };

@@ -43,13 +43,15 @@ Callers::Callers(World& world, const Tables& tables, const Plan& plan, std::uint
       shares_node_(pauses_.below(runs_per_shared_node) == 0) {
   for (const WorkloadPlan& workload : plan.workloads) {
     for (const std::size_t object : objects_of(workload, tables.deployment)) {
-      if (workload.asking == Asking::Call && ado_definition_of(tables, object) != nullptr) continue;
-      if (!is_called(workload, tables.deployment.objects[object])) {
-        add_workload(workload, plan, object);
-      }
+      if (serve(workload, tables, object)) add_workload(workload, plan, object);
     }
   }
   find_shared_methods();
+}
+
+bool Callers::serve(const WorkloadPlan& workload, const Tables& tables, std::size_t object) {
+  if (workload.asking == Asking::Call && ado_definition_of(tables, object) != nullptr) return false;
+  return !is_called(workload, tables.deployment.objects[object]);
 }
 
 void Callers::find_shared_methods() {

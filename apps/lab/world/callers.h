@@ -24,6 +24,9 @@ class Callers {
   Callers(World& world, const Tables& tables, const Plan& plan, std::uint64_t seed,
           PrincipalSet faulty);
 
+  /// Whether the workload's clients of the object at that position are callers.
+  static bool serve(const WorkloadPlan& workload, const Tables& tables, std::size_t object);
+
   /// Effect: every caller comes in its time, through alarms owned by Callers.
   void begin();
   void on_alarm(const Alarm& alarm) { call(alarm.detail); }

@@ -16,6 +16,8 @@ void Disk::sync(std::uint64_t batches) {
     for (const StoreChange& change : unsynced_.front()) {
       durable_[change.instance].apply(change.persist);
     }
+    if (keeps_history_ && (beside_history_.empty() || beside_history_.rbegin()->second != beside_))
+      beside_history_[synced_] = beside_;
     if (keeps_history_) history_.push_back(std::move(unsynced_.front()));
     unsynced_.pop_front();
     loss_ = DataLoss::None;
@@ -35,12 +37,31 @@ Disk Disk::as_of(std::uint64_t batches) const {
   Disk earlier{true};
   for (std::size_t batch = 0; batch < batches; ++batch) earlier.append(history_[batch]);
   earlier.sync(batches);
+  earlier.beside_history_ = {beside_history_.begin(), beside_history_.upper_bound(batches)};
+  earlier.beside_ = batches == history_.size() ? beside_ : earlier.beside_history_.rbegin()->second;
   return earlier;
+}
+
+Disk Disk::with_store_as_of(std::uint64_t batches, DataLoss found) const {
+  Disk damaged = as_of(batches);
+  damaged.beside_ = beside_;
+  damaged.report(found);
+  return damaged;
+}
+
+std::uint64_t Disk::stored_bytes() const {
+  std::uint64_t bytes = 0;
+  for (const auto& [instance, image] : durable_) {
+    for (const SharedBytes& record : image.records) bytes += record.size();
+    for (const SharedBytes& chunk : image.snapshot) bytes += chunk.size();
+  }
+  return bytes;
 }
 
 std::map<InstanceId, Recovered> Disk::recover() const {
   std::map<InstanceId, Recovered> all;
   for (const auto& [instance, image] : durable_) {
+    if (beside_.erased.contains(instance)) continue;
     Recovered& recovered = all[instance];
     recovered.snapshot_index = LogIndex{image.snapshot_index};
     for (const SharedBytes& chunk : image.snapshot) {

@@ -9,6 +9,8 @@
 #include <cstdint>
 #include <deque>
 #include <map>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "core/api/store.h"
@@ -16,6 +18,17 @@
 #include "core/kernel/node.h"
 
 namespace parley {
+
+struct StoredFile {
+  SharedBytes content;
+  Duration written_at{};
+  friend bool operator==(const StoredFile& left, const StoredFile& right) {
+    return left.written_at == right.written_at &&
+           left.content.view().data() == right.content.view().data();
+  }
+};
+/// By path. A directory exists while it has a file.
+using StoredFiles = std::map<std::string, StoredFile>;
 
 class Disk {
  public:
@@ -43,7 +56,21 @@ class Disk {
   DataLoss loss() const { return loss_; }
   void report(DataLoss loss) { loss_ = std::max(loss_, loss); }
 
+  /// The records beside the store. They go back with it in `as_of`.
+  StoredFiles& files() { return beside_.files; }
+  /// Removes the log for good.
+  void erase(InstanceId instance) { beside_.erased.insert(instance); }
+  /// As `as_of`, but only the store goes back, and the host finds that loss.
+  Disk with_store_as_of(std::uint64_t batches, DataLoss found) const;
+  std::uint64_t stored_bytes() const;
+
  private:
+  struct Beside {
+    StoredFiles files;
+    std::set<InstanceId> erased;
+    friend bool operator==(const Beside&, const Beside&) = default;
+  };
+
   /// One instance's log and snapshot slot.
   struct Image {
     std::uint64_t first = 1;  ///< Index of records.front().
@@ -61,6 +88,8 @@ class Disk {
   DataLoss loss_ = DataLoss::None;
   bool keeps_history_;
   std::vector<std::vector<StoreChange>> history_;
+  Beside beside_;
+  std::map<std::uint64_t, Beside> beside_history_;  ///< By the batches that were durable then.
 };
 
 }  // namespace parley

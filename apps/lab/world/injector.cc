@@ -119,7 +119,7 @@ void Injector::begin_episode(std::size_t index) {
       cut_links(entry);
       break;
     case FaultClass::CrashRestart:
-      world_.crash(node, entry.plan.torn_writes && (!setting_.may_tear || setting_.may_tear()));
+      world_.crash(node, entry.plan.torn_writes);
       break;
     case FaultClass::Pause:
       world_.pause(node, std::min(end, ticks(setting_.hurt_ticks)));
@@ -155,6 +155,7 @@ void Injector::begin_episode(std::size_t index) {
       if (setting_.hosts == nullptr || !setting_.hosts->jump(node, prng)) return;
       break;
     default:
+      if (is_cluster_fault(fault)) return setting_.disturb(fault, node, end - world_.now());
       if (!setting_.damage_disk || !setting_.damage_disk(fault, node, prng)) return;
   }
   set_alarm(end, What::EndEpisode, index, node.value);
@@ -174,7 +175,7 @@ void Injector::end_episode(std::size_t index, PrincipalId node) {
       entry.cut.clear();
       return;
     case FaultClass::CrashRestart:
-      if (!world_.alive(node)) world_.restart(node);
+      start(node);
       return;
     case FaultClass::Delay:
       world_.network().setting.delay_max = network_.delay_max;
@@ -230,6 +231,10 @@ bool Injector::pick_alive(Entry& entry, PrincipalId& node, bool crashable_only) 
   return false;
 }
 
+void Injector::start(PrincipalId node) {
+  if (!world_.alive(node)) setting_.start ? setting_.start(node) : world_.restart(node);
+}
+
 void Injector::heal() {
   healed_ = true;
   world_.network().unblock_all();
@@ -240,7 +245,7 @@ void Injector::heal() {
   for (std::uint32_t i = 0; i < world_.nodes_count(); ++i) {
     const PrincipalId node{i};
     world_.drift(node, 0);
-    if (!world_.alive(node)) world_.restart(node);
+    start(node);
   }
 }
 

@@ -28,8 +28,10 @@ struct InjectorSetting {
   std::function<void(Prng&)> change_members{};
   /// Crashes the node and damages its disk; false if it did not. Empty: disks are sound.
   std::function<bool(FaultClass, PrincipalId, Prng&)> damage_disk{};
-  std::function<bool()> may_tear{};  ///< Whether a crash may tear an append now. Empty: always.
-  SimulatedHosts* hosts = nullptr;   ///< They have the wall clocks.
+  SimulatedHosts* hosts = nullptr;           ///< They have the wall clocks.
+  std::function<void(PrincipalId)> start{};  ///< Starts a node that is down. Empty: World::restart.
+  /// Begins an episode of that length for which is_cluster_fault holds, and ends it by itself.
+  std::function<void(FaultClass, PrincipalId, Duration)> disturb{};
 };
 
 class Injector {
@@ -63,6 +65,7 @@ class Injector {
   void set_share(FaultClass fault, std::uint32_t per_million);
   void begin_episode(std::size_t index);
   void end_episode(std::size_t index, PrincipalId node);
+  void start(PrincipalId node);
   void cut_links(Entry& entry);
   void cut_one_link(Entry& entry, PrincipalId node);
   bool pick_alive(Entry& entry, PrincipalId& node, bool crashable_only);

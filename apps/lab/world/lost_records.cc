@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "core/api/backend.h"
+#include "apps/control/start/node_start.h"
 #include "core/kernel/log_entry.h"
 #include "core/kernel/recovery/policy.h"
 
@@ -12,8 +12,7 @@ namespace parley {
 bool LostRecords::are_repairable(const Tables& tables, PrincipalId node) {
   const auto objects = recovery::guarded_objects(tables, node);
   return !objects.empty() && std::ranges::all_of(objects, [&](const InstanceRoute* route) {
-    const ObjectEntry& object = *tables.deployment.object(route->id);
-    return tables.plugins_of(object).backend(object.backend.name)->repairs_gaps();
+    return repairs_gaps_in(tables, node, route->store.name);
   });
 }
 

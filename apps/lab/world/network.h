@@ -58,6 +58,7 @@ class Network {
 
   /// Limits every link to and from the node; 0 ends the limit. One node at a time.
   void limit_bandwidth(PrincipalId node, std::uint64_t bytes_per_second);
+  bool is_limited() const { return bytes_per_second_ != 0; }
   /// When a frame of that size has left its link's queue; nullopt if the queue is full.
   std::optional<Duration> transmit(PrincipalId from, PrincipalId to, Duration now,
                                    std::size_t size);

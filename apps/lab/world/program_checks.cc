@@ -189,7 +189,8 @@ std::optional<Violation> ProgramChecks::undefined_in(
     if (!is_of_body && noted.note.declaration != &undefined_condition_note) continue;
     // A monitor reports a body together with the state.
     if (is_of_body && std::ranges::count(watched_, noted.instance, &Watched::id) > 0) continue;
-    const CheckedProgram* program = programs_.find(tables_.instance(noted.instance)->name);
+    const InstanceRoute* const route = tables_.instance(noted.instance);
+    const CheckedProgram* program = route == nullptr ? nullptr : programs_.find(route->name);
     if (program == nullptr || !program->members().contains(node)) continue;
     return undefined_failure(*program, node, noted.note).as_violation(*program);
   }

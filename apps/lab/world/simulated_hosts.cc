@@ -3,7 +3,6 @@
 
 #include <algorithm>
 
-#include "apps/assembly/live_tables.h"
 #include "apps/service/comparison/state_comparison.h"
 #include "apps/service/member_changer.h"
 #include "apps/service/resp_settings.h"
@@ -29,17 +28,12 @@ const SessionObject* session_object_of(const Tables& tables, const InstanceRoute
 
 class SimulatedHosts::Host final : public ServiceDriver {
  public:
-  Host(SimulatedHosts& all, PrincipalId node, const Tables* own)
+  Host(SimulatedHosts& all, PrincipalId node, const Tables& tables)
       : all_(all),
         node_(node),
-        own_(own == nullptr ? nullptr : std::make_unique<OwnTables>(*own)),
-        service_(*this, own_ ? own_->tables.get() : all.tables_, node,
-                 own_ ? own_->targets : all.targets_, all.options_) {}
-
-  void adopt(const std::shared_ptr<const Tables>& next) {
-    own_->tables.follow(next);
-    service_.reload(all_.quota_);
-  }
+        own_targets_(tables),
+        service_(*this, tables, all.world_.kernel(node)->self(),
+                 &tables == &all.tables_ ? all.targets_ : own_targets_, all.options_) {}
 
   ObjectService& service() { return service_; }
   PrincipalId node() const { return node_; }
@@ -62,6 +56,10 @@ class SimulatedHosts::Host final : public ServiceDriver {
   SharedMembership membership(InstanceId instance) const override {
     return all_.world_.kernel(node_)->membership(instance);
   }
+  std::function<bool()> watch_copies(InstanceId /*object*/) override {
+    return [this] { return all_.short_of_memory_.contains(node_); };
+  }
+  void mark(CoverageMark reached) override { all_.mark(reached); }
   void on_supervised(const ReplicaSupervisor& supervisor) override {
     all_.check_time(*this, supervisor);
     all_.check_comparison(service_.tables(), supervisor);
@@ -81,12 +79,6 @@ class SimulatedHosts::Host final : public ServiceDriver {
   }
 
  private:
-  struct OwnTables {
-    explicit OwnTables(const Tables& first) : tables(first) {}
-    LiveTables tables;
-    resp::CallTargets targets{tables.get()};
-  };
-
   class VirtualTimer final : public Timer {
    public:
     VirtualTimer(Host& host, Task task) : host_(host), task_(std::move(task)) {}
@@ -113,7 +105,7 @@ class SimulatedHosts::Host final : public ServiceDriver {
   std::uint64_t incarnation_ = ++all_.last_number_;
   Duration booted_ = all_.world_.now();
   std::map<RequestId, Answer> requests_;
-  std::unique_ptr<OwnTables> own_;
+  resp::CallTargets own_targets_;
   ObjectService service_;
 };
 
@@ -141,14 +133,8 @@ bool SimulatedHosts::has_clocks(const Tables& tables) {
          std::ranges::any_of(tables.deployment.objects, &ObjectEntry::is_byzantine);
 }
 
-void SimulatedHosts::on_booted(PrincipalId node, const Tables* own) {
-  if (tables_.objects.empty() && own == nullptr) return;
-  hosts_[node] = std::make_unique<Host>(*this, node, own);
-  service(node).start(quota_);
-}
-
-void SimulatedHosts::on_adopted(PrincipalId node, const std::shared_ptr<const Tables>& next) {
-  hosts_.at(node)->adopt(next);
+void SimulatedHosts::open(PrincipalId node, const Tables& tables) {
+  hosts_[node] = std::make_unique<Host>(*this, node, tables);
 }
 
 void SimulatedHosts::on_resuming(PrincipalId node) {
@@ -176,8 +162,10 @@ ObjectService& SimulatedHosts::service(PrincipalId node) {
 const ObjectEntry* SimulatedHosts::entry_called_at(PrincipalId node, InstanceId object) {
   const Deployment& deployment = service(node).tables().deployment;
   const ObjectEntry* const entry = deployment.object(service(node).serving(object));
-  return entry != nullptr && (entry->callers() - deployment.removed()).contains(node) ? entry
-                                                                                      : nullptr;
+  return entry != nullptr &&
+                 (entry->callers() - deployment.removed()).contains(service(node).self())
+             ? entry
+             : nullptr;
 }
 
 void SimulatedHosts::schedule_on(PrincipalId node, Duration delay, Task task) {
@@ -201,8 +189,11 @@ void SimulatedHosts::schedule_on(PrincipalId node, std::uint64_t incarnation, Du
 }
 
 void SimulatedHosts::send(PrincipalId from, PrincipalId to, const Task& deliver) {
+  const auto receiver = hosts_.find(to);
+  if (receiver == hosts_.end()) return;
   world_.network().route(from, to, world_.now(), [&](const Arrival& arrival) {
-    if (arrival.flips == 0) schedule(arrival.at - world_.now(), deliver);
+    if (arrival.flips == 0)
+      schedule_on(to, receiver->second->incarnation(), arrival.at - world_.now(), deliver);
   });
 }
 
@@ -228,15 +219,19 @@ bool SimulatedHosts::jump(PrincipalId node, Prng& prng) {
   return true;
 }
 
+Duration SimulatedHosts::true_time() const {
+  return simulated_epoch + delay_ + world_.now();
+}
+
 Duration SimulatedHosts::wall_time(PrincipalId node) const {
   const auto error = errors_.find(node);
-  return simulated_epoch + world_.now() + (error == errors_.end() ? Duration{} : error->second);
+  return true_time() + (error == errors_.end() ? Duration{} : error->second);
 }
 
 void SimulatedHosts::check_comparison(const Tables& tables, const ReplicaSupervisor& supervisor) {
   if (supervisor.comparison() == nullptr || violation_) return;
   const ComparisonResult& result = supervisor.comparison()->result();
-  if (result.outcome == ComparisonOutcome::Different) {
+  if (result.outcome == ComparisonOutcome::Different && !expects_differences_) {
     violation_ = {"compared_states",
                   supervisor.route().name + ": " + describe_comparison(result, tables.deployment)};
   } else if (result.outcome == ComparisonOutcome::Equal ||
@@ -255,7 +250,7 @@ void SimulatedHosts::check_time(const Host& host, const ReplicaSupervisor& super
   if (has_wrong_majority_ || supervisor.clock()->source() < TimeSource::Holdover) return;
   ++times_checked_;
   const Duration time = supervisor.clock()->time_at(host.now());
-  const Duration error = std::chrono::abs(time - (simulated_epoch + world_.now()));
+  const Duration error = std::chrono::abs(time - true_time());
   if (error <= 2 * resp_of(tables_.deployment).clock_skew_max) return;
   violation_ = {"agreed_time", "node " + member_name(tables_, host.node()) +
                                    ": expected its clock to agree with the majority, found it " +

@@ -13,6 +13,7 @@
 #include "apps/checkers/invariants.h"
 #include "apps/lab/world/alarm.h"
 #include "apps/lab/world/world.h"
+#include "apps/service/coverage_mark.h"
 #include "apps/service/object_service.h"
 
 namespace parley {
@@ -31,9 +32,9 @@ class SimulatedHosts {
   /// Whether some object uses the time of day.
   static bool has_clocks(const Tables& tables);
 
-  /// With `own`, the node's service has tables of its own, which on_adopted replaces.
-  void on_booted(PrincipalId node, const Tables* own = nullptr);
-  void on_adopted(PrincipalId node, const std::shared_ptr<const Tables>& next);
+  /// Creates the service of a node that is about to boot. `tables` lives until the node crashes.
+  void open(PrincipalId node, const Tables& tables);
+  std::uint64_t quota() const { return quota_; }
   void on_resuming(PrincipalId node);
   void on_crashed(PrincipalId node);
   void on_reply(PrincipalId node, const NodeOutput::Replied& reply);
@@ -47,9 +48,23 @@ class SimulatedHosts {
   void schedule_on(PrincipalId node, Duration delay, Task task);
   /// Runs a task that belongs to no node, so that no fault delays it.
   void schedule(Duration delay, Task task);
-  /// Sends a message between hosts, and runs `deliver` for each copy that arrives undamaged.
+  /// Sends a message between hosts, and runs `deliver` on the receiver for each undamaged copy.
   void send(PrincipalId from, PrincipalId to, const Task& deliver);
 
+  void mark(CoverageMark reached) { ++marks_.at(static_cast<std::size_t>(reached)); }
+  const auto& marks() const { return marks_; }
+  /// While this holds, every copy of a state exceeds the node's memory.
+  void set_short_of_memory(PrincipalId node, bool is_short) {
+    short_of_memory_.erase(node);
+    if (is_short) short_of_memory_.insert(node);
+  }
+  /// From now on, a comparison that finds a difference is right.
+  void expect_differences() { expects_differences_ = true; }
+
+  /// The time of day of a correct clock.
+  Duration true_time() const;
+  /// For a cluster that starts so long after another one.
+  void begin_later(Duration delay) { delay_ = delay; }
   /// Sets the node's wall clock wrong, unless that would make more than a minority wrong.
   bool jump(PrincipalId node, Prng& prng);
   void correct(PrincipalId node) { errors_.erase(node); }
@@ -80,6 +95,10 @@ class SimulatedHosts {
   std::map<PrincipalId, std::unique_ptr<Host>> hosts_;
   std::map<PrincipalId, Duration> errors_;  ///< Of the wall clocks that are wrong.
   PrincipalSet ever_wrong_;
+  Duration delay_{};
+  PrincipalSet short_of_memory_;
+  std::array<std::uint64_t, coverage_mark_names.size()> marks_{};
+  bool expects_differences_ = false;
   bool has_wrong_majority_ = false;
   bool had_provisional_time_ = false;
   std::uint64_t last_number_ = 0;

@@ -13,6 +13,7 @@ constexpr Duration answer_time = 10us;
 
 void Upcalls::on_released(PrincipalId node, const std::vector<NodeOutput::Told>& outputs) {
   for (const NodeOutput::Told& told : outputs) {
+    if (tables_.instance(told.instance) == nullptr) continue;  // A change has added it.
     const InstanceRoute& route = *tables_.instance(told.instance);
     route.feed(node, told.port,
                [&](InstanceId to, PortId port) { submit(node, to, port, told.value); });

@@ -58,6 +58,7 @@ struct DiskQueue {
   std::deque<Waiting> waiting;
   std::vector<Report> reports;  ///< Writes that timer_durable will report, in order.
   std::uint64_t syncing = 0;    ///< What the current sync covers; 0: there is none.
+  Duration hangs_until{};
 };
 
 std::uint64_t World::Choices::choose(InstanceId /*instance*/, std::uint64_t bound) {
@@ -94,6 +95,12 @@ Disk& World::disk(PrincipalId node) {
   return queue->disk;
 }
 
+void World::hang_disk(PrincipalId node, Duration until) {
+  disk(node);
+  slots_[node.value].disk->hangs_until = until;
+  disks_hang_until_ = std::max(disks_hang_until_, until);
+}
+
 void World::boot(PrincipalId node) {
   Slot& slot = slots_[node.value];
   PARLEY_ASSERT(slot.machine == nullptr);
@@ -109,6 +116,7 @@ void World::boot(PrincipalId node) {
   Boot input{.background_writes = true, .founding = observer_.founding_of(node)};
   if (slot.disk != nullptr) input.recovered = slot.disk->disk.recover();
   if (setting_.reports_loss) input.loss = disk(node).loss();
+  if (!observer_.prepare(node, input)) return slot.machine.reset();
   step(node, NodeInput{std::move(input)});
   observer_.on_booted(node);
 }
@@ -157,12 +165,15 @@ void World::deliver(const Event& event) {
   const std::uint32_t* latest = heard(entry.to, entry.from);
   if (latest != nullptr && entry.incarnation < *latest) return;
   if (entry.flips != 0 && !setting_.evidence_detects_damage) return;
+  const std::optional<PrincipalId> peer = observer_.link(entry.from, entry.to);
+  if (!peer) return;
   received_.clear();
   append_frame(received_, entry.frame);
   if (entry.flips != 0) flip_bits(entry.flips);
-  const NodeInput input = slot.machine->admit(entry.from, received_);
-  if (entry.flips != 0 && std::holds_alternative<Arrived>(input)) observer_.on_forged(entry.to);
-  step(entry.to, input);
+  const NodeInput input = slot.machine->admit(*peer, received_);
+  const auto* const arrived = std::get_if<Arrived>(&input);
+  if (entry.flips != 0 && arrived != nullptr) observer_.on_forged(entry.to);
+  if (arrived == nullptr || observer_.admits(entry.to, *arrived)) step(entry.to, input);
 }
 
 void World::flip_bits(std::uint32_t seed) {
@@ -236,7 +247,7 @@ void World::hello(const Event& event) {
   if (std::uint32_t* latest = heard(said.node, said.peer)) {
     *latest = std::max(*latest, said.peer_incarnation);
   }
-  step(said.node, PeerRestarted{said.peer});
+  if (const auto peer = observer_.link(said.peer, said.node)) step(said.node, PeerRestarted{*peer});
 }
 
 void World::step(PrincipalId node, const NodeInput& input) {
@@ -338,7 +349,7 @@ void World::enqueue_durable(DiskQueue& queue, bool blocks) {
 void World::begin_sync(PrincipalId node, Slot& slot) {
   slot.disk->syncing = slot.disk->disk.appended();
   const Duration time{disk_prng_.between(setting_.sync_min.count(), setting_.sync_max.count())};
-  queue_.push(now_ + time * sync_factor_, EventKind::Synced,
+  queue_.push(std::max(now_, slot.disk->hangs_until) + time * sync_factor_, EventKind::Synced,
               node_events_.add({node, slot.incarnation}));
 }
 
@@ -347,13 +358,14 @@ void World::release(PrincipalId node, const NodeOutput& output) {
   if (setting_.observe_steps) observer_.on_step_durable(node);
   if (!output.notes.empty() || !output.decides.empty()) observer_.on_durable(node, output);
   for (const NodeOutput::Outgoing& outgoing : output.sends) {
-    PARLEY_ASSERT(outgoing.to.value < slots_.size());
+    const PrincipalId to = observer_.node_called(node, outgoing.to);
+    PARLEY_ASSERT(to.value < slots_.size());
     const std::optional<Duration> sent =
-        network_.transmit(node, outgoing.to, now_, frame_size(outgoing.frame));
+        network_.transmit(node, to, now_, frame_size(outgoing.frame));
     if (!sent) continue;
-    network_.route(node, outgoing.to, *sent, [&](const Arrival& arrival) {
+    network_.route(node, to, *sent, [&](const Arrival& arrival) {
       queue_.push(arrival.at, EventKind::Delivery,
-                  deliveries_.add({outgoing.frame, node, outgoing.to, incarnation, arrival.flips}));
+                  deliveries_.add({outgoing.frame, node, to, incarnation, arrival.flips}));
     });
   }
   if (output.replies.empty() && output.decides.empty() && output.outputs.empty()) return;
@@ -403,6 +415,7 @@ void World::crash(PrincipalId node, bool torn) {
 
 void World::restart(PrincipalId node) {
   boot(node);
+  if (!alive(node)) return;
   for (std::uint32_t other = 0; other < slots_.size(); ++other) {
     if (other == node.value || slots_[other].machine == nullptr) continue;
     const Duration delay{timer_prng_.between(network_.setting.delay_min.count(),

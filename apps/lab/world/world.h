@@ -63,6 +63,15 @@ class WorldObserver {
   virtual void on_crashed(PrincipalId /*node*/) {}
   /// For Boot::founding of a node that is about to start.
   virtual std::optional<Founding> founding_of(PrincipalId /*node*/) { return std::nullopt; }
+  /// The node is about to take its first input. False: it refuses to start.
+  virtual bool prepare(PrincipalId /*node*/, Boot& /*boot*/) { return true; }
+  /// A node with a wrong file may number its peers otherwise than the world does. These two
+  /// translate. Nullopt: the hello between the two has failed.
+  virtual PrincipalId node_called(PrincipalId /*sender*/, PrincipalId principal) {
+    return principal;
+  }
+  virtual std::optional<PrincipalId> link(PrincipalId from, PrincipalId /*to*/) { return from; }
+  virtual bool admits(PrincipalId /*node*/, const Arrived& /*arrived*/) { return true; }
   /// The node has taken its first input, for the first time or again.
   virtual void on_booted(PrincipalId /*node*/) {}
   /// The node is about to take an input that has waited for the end of a pause.
@@ -109,6 +118,9 @@ class World {
   void drift(PrincipalId node, std::int32_t ppm) { slots_[node.value].drift_ppm = ppm; }
   /// From now on a sync takes this many times as long as the setting says.
   void slow_disks(std::int64_t factor) { sync_factor_ = factor; }
+  bool has_slow_disks() const { return sync_factor_ > 1 || now_ < disks_hang_until_; }
+  /// No sync that the node begins from now on ends before that time.
+  void hang_disk(PrincipalId node, Duration until);
   Network& network() { return network_; }
   /// It may be replaced while its node is down.
   Disk& disk(PrincipalId node);
@@ -230,6 +242,7 @@ class World {
   Bytes received_;
   Duration now_{};
   std::int64_t sync_factor_ = 1;
+  Duration disks_hang_until_{};
   bool stopped_ = false;
   Fingerprint digest_;
   std::uint64_t node_steps_ = 0;

@@ -10,7 +10,7 @@
 #include "apps/checkers/trace/settings.h"
 #include "apps/host/keys/key_plan.h"
 #include "apps/host/keys/load_keys.h"
-#include "apps/lab/world/rollout.h"
+#include "apps/lab/cluster/deployment_version.h"
 
 namespace parley {
 namespace {

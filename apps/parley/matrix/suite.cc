@@ -10,7 +10,7 @@
 
 #include "apps/host/startup/exit_codes.h"
 #include "apps/parley/matrix/process_cluster.h"
-#include "apps/parley/matrix/simulated_cluster.h"
+#include "apps/parley/matrix/simulated_store.h"
 #include "apps/parley/objects/interruption.h"
 #include "apps/parley/plugins/child.h"
 #include "apps/parley/progress_line.h"

@@ -4,8 +4,9 @@
 #include <chrono>
 #include <thread>
 
-#include "apps/host/backup/backup_replay.h"
+#include "apps/control/backup/backup_replay.h"
 #include "apps/host/backup/backup_time.h"
+#include "apps/host/storage/local_files.h"
 #include "apps/parley/objects/import_command.h"
 #include "apps/parley/objects/state_file.h"
 #include "apps/parley/progress_line.h"
@@ -26,24 +27,15 @@ Result<std::filesystem::path> backup_root(const BackupRequest& request,
                "the deployment has no [backup] table; name the backup's directory with --from"};
 }
 
-/// The backup of another deployment is used only if the directory has none of this one.
 std::vector<BackupSeries> selected_series(const BackupRequest& request,
                                           const Deployment& deployment,
                                           const std::filesystem::path& folder) {
-  std::vector<BackupSeries> all = find_backup_series(folder);
-  const auto is_own = [&](const auto& each) { return each.origin.deployment == deployment.name; };
-  const bool has_own = std::ranges::any_of(all, is_own);
+  std::vector<BackupSeries> all = find_backup_series(local_file(folder));
+  select_series(all, deployment);
   std::erase_if(all, [&](const BackupSeries& each) {
-    return (has_own && each.bytes > 0 && !is_own(each)) ||
-           (!request.node.empty() && each.node() != request.node);
+    return !request.node.empty() && each.node() != request.node;
   });
   return all;
-}
-
-BackupReplay replay_for(const Tables& tables, const ObjectEntry& object) {
-  const Plugin& plugin = *tables.plugins_of(object).find(PARLEY_KIND_OBJECT, object.object.name);
-  return {*tables.initial_state(object.instance), code_of(tables, object),
-          (plugin.descriptor->guarantees & PARLEY_GUARANTEE_CANONICAL) != 0};
 }
 
 struct BackupReport {
@@ -73,7 +65,7 @@ void print_backup(const BackupReport& report) {
   fmt::print("object {}\n", report.object);
   for (const BackupSeries& series : report.series) {
     if (series.bytes == 0) continue;
-    fmt::print("  {}/{}: {}, {}, {}\n", series.node(), series.path.filename().string(),
+    fmt::print("  {}/{}: {}, {}, {}\n", series.node(), series.path.filename(),
                quantity(series.bases.size(), "base"), quantity(series.tails.size(), "tail"),
                quantity(series.bytes, "byte"));
   }

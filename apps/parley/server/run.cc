@@ -45,6 +45,7 @@ std::optional<int> run_once(const RunOptions& options) {
   defer_reload_signal();
   RunningDeployment file{options.deployment,
                          {options.directories.begin(), options.directories.end()}};
+  file.join_with({.owns_process = true, .forces_founding = options.forces_founding});
   const auto opening = file.open(options.nodes);
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   const OpenedDeployment& opened = std::get<OpenedDeployment>(opening);

@@ -7,7 +7,8 @@
 #include <filesystem>
 #include <string>
 
-#include "apps/host/code/code_record.h"
+#include "apps/control/code/code_record.h"
+#include "apps/control/code/frozen_marker.h"
 #include "apps/host/keys/certificate_files.h"
 #include "apps/host/keys/key_epochs.h"
 #include "apps/host/keys/list_keys.h"
@@ -15,8 +16,7 @@
 #include "apps/host/keys/proof_keys.h"
 #include "apps/host/os/socket.h"
 #include "apps/host/redis/resp_port.h"
-#include "apps/host/storage/cluster_record.h"
-#include "apps/host/storage/frozen_marker.h"
+#include "apps/host/storage/local_record.h"
 #include "apps/host/storage/stores.h"
 #include "apps/host/storage/trace_writer.h"
 
@@ -92,13 +92,15 @@ Status check_local_node(const OpenedDeployment& opened, const Tables& tables, Pr
   if (!generates_keys || !deployment.tls.ca_file.empty() || has_certificate(deployment, node)) {
     if (const Result<LinkTls> tls = load_link_tls(deployment, node); !tls) return tls.error();
   }
-  if (Status own = check_directory(directory, cluster_record(tables, node)); !own) return own;
+  if (Status own = check_directory(local_file(directory), cluster_record(tables, node)); !own)
+    return own;
   for (const ObjectEntry& object : deployment.objects) {
     // Only the application knows the version of its class.
     if (opened.catalogue->object(object.object.name) == nullptr ||
-        is_marked_frozen(directory, object.storage_name()))
+        is_marked_frozen(local_file(directory), object.storage_name()))
       continue;
-    if (Status same = check_recorded_code(directory, tables, object); !same) return same;
+    if (Status same = check_recorded_code(local_file(directory), tables, object); !same)
+      return same;
   }
   return check_proof_keys(deployment, node);
 }

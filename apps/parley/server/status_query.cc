@@ -5,10 +5,10 @@
 #include <future>
 #include <utility>
 
+#include "apps/control/status/configuration.h"
+#include "apps/control/status/summary.h"
 #include "apps/host/admin/admin_socket.h"
-#include "apps/host/dashboard/configuration.h"
 #include "apps/host/dashboard/status_json.h"
-#include "apps/host/dashboard/summary.h"
 #include "apps/host/deployment/address.h"
 #include "apps/host/http/http_client.h"
 

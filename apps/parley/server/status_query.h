@@ -4,7 +4,7 @@
 // the reports of its peers. The nodes that it cannot reach are then asked directly. Blocks.
 #pragma once
 
-#include "apps/host/dashboard/status.h"
+#include "apps/control/status/status.h"
 #include "core/kernel/deployment.h"
 
 namespace parley {

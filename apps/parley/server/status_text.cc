@@ -8,8 +8,8 @@
 #include <ctime>
 #include <set>
 
+#include "apps/control/status/summary.h"
 #include "apps/host/dashboard/status_json.h"
-#include "apps/host/dashboard/summary.h"
 #include "core/text/text.h"
 
 namespace parley {

@@ -6,7 +6,7 @@
 
 #include <string>
 
-#include "apps/host/dashboard/status.h"
+#include "apps/control/status/status.h"
 
 namespace parley {
 

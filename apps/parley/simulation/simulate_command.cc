@@ -171,25 +171,24 @@ int exit_code_of(const SimulateOutcome& outcome) {
   return is_open || outcome.report.runs < outcome.plan.seeds ? exit_code::undecided : exit_code::ok;
 }
 
-/// Reads the files of --reload or --apply, and adds their plugins to `opened`. Returns those to
+/// Reads the files of --reload and --apply, and adds their plugins to `opened`. Returns those to
 /// reload, or an exit code.
 std::variant<std::vector<Deployment>, int> open_reloads(const SimulateRequest& request,
                                                         OpenedDeployment& opened) {
   std::vector<Deployment> versions;
   auto catalogue = std::make_unique<Catalogue>(*opened.catalogue);
-  for (const std::string& file : request.applies.empty() ? request.reloads : request.applies) {
+  std::vector<std::string> files = request.reloads;
+  files.insert(files.end(), request.applies.begin(), request.applies.end());
+  for (const std::string& file : files) {
     const auto opening = open_deployment(
         file, {.directories = {request.directories.begin(), request.directories.end()},
                .exploration = true,
                .json = request.json});
     if (const int* exit = std::get_if<int>(&opening)) return *exit;
     const OpenedDeployment& next = std::get<OpenedDeployment>(opening);
-    for (std::uint32_t kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_COMPONENT; ++kind) {
-      for (const Plugin* plugin : next.catalogue->of_kind(parley_kind{kind}))
-        catalogue->add(*plugin);
-    }
+    add_plugins(*catalogue, *next.catalogue);
     opened.backend_sources.insert(next.backend_sources.begin(), next.backend_sources.end());
-    if (request.applies.empty()) versions.push_back(next.deployment);
+    if (versions.size() < request.reloads.size()) versions.push_back(next.deployment);
   }
   opened.catalogue = std::move(catalogue);
   return versions;
@@ -294,7 +293,8 @@ int run_simulation(const SimulateRequest& request) {
                        .backend_sources = opened.backend_sources,
                        .reloads = std::get<std::vector<Deployment>>(reloads),
                        .properties = request.properties,
-                       .changes = changes_of(request, file)});
+                       .changes = changes_of(request, file),
+                       .keeps_log = request.verbose && request.seed});
   if (!made) return fail(made.error(), request.json);
   const Simulator& simulator = **made;
   if (Status fits = simulator.check(plan); !fits) {
@@ -313,7 +313,7 @@ int run_simulation(const SimulateRequest& request) {
                           .elapsed = std::chrono::steady_clock::now() - began};
   outcome.has_programs = !opened.deployment.programs.empty();
   outcome.left_out = simulator.left_out(plan);
-  outcome.never_reached = outcome.report.never_reached(simulator.declared_notes());
+  outcome.never_reached = outcome.report.never_reached(simulator.declared_notes(plan));
   // Any shard may be the one that reaches an expected note, so only the merge can miss it.
   if (!shard) outcome.notes_missed = outcome.report.never_reached(plan.notes_expected);
   outcome.shard = std::move(shard);

@@ -99,6 +99,7 @@ std::string violation_text(const SimulateOutcome& outcome, const RunReport& run)
     out += fmt::format("  Byzantine: {} ({})\n", joined(run.byzantine),
                        run.behaviours.empty() ? "no behaviour" : joined(behaviours_of(run)));
   }
+  for (const std::string& line : run.log) out += fmt::format("    {}\n", line);
   return out + fmt::format("  again:  {}\n", replay_command(outcome, run));
 }
 

@@ -62,7 +62,7 @@ Status check_object_is_stored(const Deployment& deployment, const ObjectEntry& o
     const auto directory =
         std::filesystem::path{deployment.data_dir} / deployment.principals[node.value].name;
     // With a damaged record or another store, the node's start reports what is wrong.
-    const std::optional<ClusterRecord> record = read_intact_record(directory);
+    const std::optional<ClusterRecord> record = read_intact_record(local_file(directory));
     if (record && !record->objects.contains(object.storage_name())) continue;
     const std::string& store =
         record ? record->objects.at(object.storage_name()).store : object.store.name;

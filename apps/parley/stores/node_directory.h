@@ -8,7 +8,7 @@
 #include <optional>
 #include <string>
 
-#include "apps/host/storage/cluster_record.h"
+#include "apps/host/storage/local_record.h"
 #include "core/base/result.h"
 
 namespace parley {

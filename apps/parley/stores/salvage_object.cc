@@ -7,7 +7,7 @@
 #include <cerrno>
 #include <cstring>
 
-#include "apps/host/code/code_record.h"
+#include "apps/control/code/code_record.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/opened_deployment.h"
 #include "apps/parley/objects/state_file.h"
@@ -159,7 +159,8 @@ Result<SalvagedState> salvage_state(const SalvageRequest& request, const Tables&
                      ": expected the directory of a node, DATA_DIR/NODE, " + "or of its store " +
                      object.store.name + ", found no such store"};
   }
-  if (Status same = check_recorded_code(store / "..", tables, object); !same) return same.error();
+  if (Status same = check_recorded_code(local_file(store / ".."), tables, object); !same)
+    return same.error();
   const StoreFactory& factory = *tables.catalogue->store(object.store.name);
   const Result<StoreReport> inspected = factory.inspect(store, object.store.config);
   if (!inspected) return inspected.error();

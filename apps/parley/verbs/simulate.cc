@@ -31,7 +31,7 @@ void add_apply_options(CLI::App& verb, SimulateRequest& request) {
   verb.add_option("--apply", request.applies,
                   "Apply this version of the deployment while clients call (repeatable)")
       ->allow_extra_args(false)
-      ->excludes("--reload", "--trace", "--merge");
+      ->excludes("--trace", "--merge");
   verb.add_option("--delete", request.deletes,
                   "Let the first apply delete this instance (repeatable)")
       ->allow_extra_args(false)

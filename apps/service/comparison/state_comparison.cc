@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/service/coverage_mark.h"
 #include "core/api/configuration.h"
 #include "core/api/replica_status.h"
 #include "core/kernel/wires.h"
@@ -17,9 +18,6 @@ constexpr Duration mark_wait = 3s;
 constexpr Duration digest_wait = 60s;
 constexpr Duration mark_retry_pause = 500ms;
 constexpr int verification_attempts_max = 8;
-/// After each part, the node serves its clients for this many times as long as the part took.
-constexpr int digest_pause_factor = 3;
-constexpr Duration digest_pause_max = 20ms;
 constexpr Duration report_resend_min = 400ms;
 constexpr Duration report_resend_max = 8s;
 constexpr Duration initiator_stagger = 2s;
@@ -30,18 +28,18 @@ std::uint64_t fingerprint_of_code(const Catalogue& plugins, const PluginUse& use
 
 }  // namespace
 
-StateComparison::StateComparison(ServiceDriver& driver, const Tables& tables, PrincipalId self,
-                                 InstanceId object)
-    : driver_(driver),
-      tables_(tables),
-      self_(self),
+StateComparison::StateComparison(const ReplicaSupervisor::Parts& parts, InstanceId object)
+    : driver_(parts.driver),
+      tables_(parts.tables),
+      self_(parts.self),
       object_(object),
+      interval_(parts.options.compare_every),
       marks_(*engine().marks()),
-      code_(fingerprint_of_code(tables.plugins_of(entry()), entry().object)),
-      digest_timer_(driver.make_timer([this] { digest_part(); })) {
+      code_(fingerprint_of_code(tables_.plugins_of(entry()), entry().object)),
+      job_(parts.background) {
   marks_.is_watched = true;
   marks_.has_writes = true;
-  schedule_.restart(driver.now());
+  schedule_.restart(driver_.now());
 }
 
 const ObjectEngine& StateComparison::engine() const {
@@ -95,7 +93,7 @@ void StateComparison::poll() {
 }
 
 void StateComparison::stop() {
-  digest_timer_->cancel();
+  job_.withdraw();
   digester_.reset();
   marks_.decided = {};
   round_ = {};
@@ -111,7 +109,7 @@ void StateComparison::follow_own_replica() {
   reports_[self_] = {.mark = marked.id, .position = marked.position};
   round_cost_ = {};
   digester_.emplace(std::move(marked), marks_.is_canonical, code_);
-  digest_part();
+  job_.request(Urgency::Normal, [this] { digest_part(); });
 }
 
 /// The client of a Byzantine backend believes in a mark that a majority of the replicas reports.
@@ -137,9 +135,7 @@ void StateComparison::digest_part() {
   const Duration took = driver_.now() - began;
   round_cost_ += took;
   time_spent_ += took;
-  if (!digest)
-    return digest_timer_->start_after(std::min(digest_pause_factor * took, digest_pause_max));
-  digest_timer_->cancel();
+  if (!digest) return job_.request(Urgency::Normal, [this] { digest_part(); });
   Report& own = reports_[self_];
   own.has_digest = true;
   own.digest = *digest;
@@ -202,6 +198,7 @@ void StateComparison::conclude(ComparisonResult result) {
   } else {
     known_different_ = {};
   }
+  if (result.compared.size() > 1) driver_.mark(CoverageMark::StatesCompared);
   result_ = std::move(result);
   result_at_ = round_.began;
 }
@@ -248,7 +245,8 @@ bool StateComparison::serve_verifications() {
 }
 
 ComparisonSchedule::Situation StateComparison::situation() const {
-  ComparisonSchedule::Situation situation{.interval = tables_.deployment.check.compare_every};
+  ComparisonSchedule::Situation situation{
+      .interval = interval_.value_or(tables_.deployment.check.compare_every)};
   std::vector<std::uint64_t> costs{0};
   for (const auto& [node, report] : reports_) {
     situation.has_writes = situation.has_writes || report.has_writes;

@@ -8,9 +8,10 @@
 #include <functional>
 #include <map>
 
+#include "apps/service/background_work.h"
 #include "apps/service/comparison/comparison_result.h"
 #include "apps/service/comparison/comparison_schedule.h"
-#include "apps/service/service_driver.h"
+#include "apps/service/replica_supervisor.h"
 #include "core/kernel/tables.h"
 
 namespace parley {
@@ -23,7 +24,7 @@ class StateComparison {
   using Verified = std::function<void(const std::optional<ComparisonResult>& result)>;
 
   /// The references outlive it. Precondition: the node has booted, and the engine has marks.
-  StateComparison(ServiceDriver& driver, const Tables& tables, PrincipalId self, InstanceId object);
+  StateComparison(const ReplicaSupervisor::Parts& parts, InstanceId object);
 
   /// Call it a few times per second, after `receive` for each peer's latest report.
   void poll();
@@ -103,6 +104,7 @@ class StateComparison {
   const Tables& tables_;
   PrincipalId self_;
   InstanceId object_;
+  std::optional<Duration> interval_;
   StateMarks& marks_;
   std::uint64_t code_;
   ComparisonSchedule schedule_;
@@ -111,7 +113,7 @@ class StateComparison {
 
   Round round_;
   std::optional<StateDigester> digester_;
-  std::unique_ptr<ServiceDriver::Timer> digest_timer_;
+  BackgroundJob job_;
   Duration round_cost_{};
   Duration time_spent_{};
 

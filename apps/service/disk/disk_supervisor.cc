@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/service/disk/disk_supervisor.h"
 
+#include "apps/service/coverage_mark.h"
 #include "core/api/replica_status.h"
 #include "core/objects/engine.h"
 
@@ -11,7 +12,7 @@ constexpr Duration idle_disk_round = 100ms;
 constexpr Duration busy_disk_round = 5ms;
 constexpr Duration compaction_reply_timeout = 30s;
 constexpr Duration declined_order_pause = 1s;
-constexpr Duration snapshot_time_per_byte = SnapshotPace::full_time_per_byte;
+constexpr Duration snapshot_time_per_byte = 20ns;
 constexpr std::uint64_t initial_reserve_margin = std::uint64_t{2} << 20;
 /// A store copies no more than this to free its files, unless space is short.
 constexpr std::uint64_t cheap_reclaim_room = std::uint64_t{4} << 20;
@@ -26,8 +27,12 @@ std::optional<std::uint64_t> state_bytes_of(const ObjectEngine& engine) {
 
 }  // namespace
 
-DiskSupervisor::DiskSupervisor(ObjectService& service, ManagedDisk& disk)
-    : service_(service), disk_(disk), timer_(service.driver().make_timer([this] { on_timer(); })) {
+DiskSupervisor::DiskSupervisor(ObjectService& service, ManagedDisk& disk,
+                               ServiceDriver::Task after_round)
+    : service_(service),
+      disk_(disk),
+      after_round_(std::move(after_round)),
+      timer_(service.driver().make_timer([this] { on_timer(); })) {
   follow_instances();
 }
 
@@ -41,7 +46,9 @@ void DiskSupervisor::follow_instances() {
   for (const auto& supervisor : service_.supervisors()) {
     const auto is_its = [&](const Replica& each) { return &each.supervisor == supervisor.get(); };
     if (std::ranges::any_of(replicas_, is_its)) continue;
-    Replica& replica = replicas_.emplace_back(Replica{*supervisor, SpaceGate{service_.self()}});
+    Replica& replica =
+        replicas_.emplace_back(Replica{*supervisor, SpaceGate{service_.self()},
+                                       std::make_unique<SnapshotPace>(service_.background())});
     supervisor->attach(replica.gate);
     const Machine* const backend = backend_in(service_.driver().machine(supervisor->route().id));
     if (dynamic_cast<const CheckpointBackend*>(backend) != nullptr)
@@ -60,7 +67,7 @@ void DiskSupervisor::on_timer() {
     publish(replica, now);
     is_busy = is_busy || replica.gate.is_active();
   }
-  disk_.on_managed();
+  after_round_();
   timer_->start_after(is_busy ? busy_disk_round : idle_disk_round * (replicas_.empty() ? 10 : 1));
 }
 
@@ -142,14 +149,16 @@ void DiskSupervisor::decide(const ManagedDisk::Space& space, Duration now) {
   for (const auto& [replica, fits] : fitting) {
     // No order is sent before the last one is answered, so its bytes are saved for the next.
     const std::uint64_t paced =
-        replica->is_asking
-            ? 0
-            : replica->pace.advance({now, replica->status.log, replica->log->work, is_short});
+        replica->is_asking ? 0
+                           : replica->pace->advance({now, replica->status.log, replica->log->work,
+                                                     is_short, replica->schedule.is_running()});
     // A slow disk sets the pace.
     const std::uint64_t bytes =
         std::min(paced, minus_or_zero(SnapshotPace::order_bytes_max, space.unsynced));
     const bool begins = fits && wants_snapshot(*replica, reading.garbage, now);
     if (begins || (reading.is_compacting && now < reclaims_until_)) reclaims_until_ = now + 1s;
+    if (begins) service_.driver().mark(CoverageMark::SnapshotOrdered);
+    if (!fits) service_.driver().mark(CoverageMark::SnapshotHeld);
     order(*replica, {.holds = !fits, .begins = begins, .bytes = bytes}, now);
   }
   // A node that hardly writes needs little of the margin.

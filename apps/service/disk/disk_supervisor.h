@@ -7,6 +7,7 @@
 
 #include <list>
 
+#include "apps/service/disk/log_growth.h"
 #include "apps/service/disk/snapshot_pace.h"
 #include "apps/service/disk/snapshot_schedule.h"
 #include "apps/service/disk/space_gate.h"
@@ -21,13 +22,7 @@ class ManagedDisk {
     std::uint64_t available = 0;  ///< Free, or in this node's reserve.
     std::uint64_t unsynced = 0;   ///< Writes that may not have taken their space yet.
   };
-  /// Totals since the node started, including what it recovered.
-  struct Log {
-    std::uint64_t appended_bytes = 0;
-    std::uint64_t snapshots = 0;
-    std::uint64_t snapshot_bytes = 0;  ///< Of the last one.
-    Duration work{};
-  };
+  using Log = LogGrowth;
 
   virtual ~ManagedDisk() = default;
   /// nullopt: the node has no durable store, or its file system reports no size.
@@ -37,14 +32,12 @@ class ManagedDisk {
   virtual void reserve(std::uint64_t bytes) = 0;
   /// Has the stores run Store::reclaim soon.
   virtual void reclaim(std::uint64_t room) = 0;
-  /// Called after each round, for logs.
-  virtual void on_managed() = 0;
 };
 
 class DiskSupervisor {
  public:
   /// It lives as long as the service's driver runs tasks.
-  DiskSupervisor(ObjectService& service, ManagedDisk& disk);
+  DiskSupervisor(ObjectService& service, ManagedDisk& disk, ServiceDriver::Task after_round);
 
   /// Precondition: the service has started.
   void start() { on_timer(); }
@@ -66,9 +59,9 @@ class DiskSupervisor {
   struct Replica {
     ReplicaSupervisor& supervisor;
     SpaceGate gate;
+    std::unique_ptr<SnapshotPace> pace;
     Control control = Control::None;
     SnapshotSchedule schedule{};
-    SnapshotPace pace{};
     std::optional<ManagedDisk::Log> log{};  ///< nullopt: it is not managed in this round.
     CompactionStatus status{};
     std::optional<ManagedDisk::Log> status_as_of{};
@@ -92,6 +85,7 @@ class DiskSupervisor {
 
   ObjectService& service_;
   ManagedDisk& disk_;
+  ServiceDriver::Task after_round_;
   std::list<Replica> replicas_;
   std::list<Replica> retired_;  ///< Late replies may still use them.
   SpacePolicy policy_;

@@ -1,20 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Decides how much of a running snapshot the node orders. The backend already writes it twice as
-// fast as its log grows. More than that competes with clients for the disk and the processor, so
-// the full pace applies only while no client writes, or while space is short. Pure.
+// Turns slices of background work into orders for a running snapshot. The backend already writes it
+// twice as fast as its log grows. More than that competes with clients for the disk and the
+// processor, so the snapshot is urgent only while no client writes, or while space is short. Pure.
 #pragma once
 
 #include <algorithm>
 #include <utility>
 
+#include "apps/service/background_work.h"
 #include "apps/service/disk/snapshot_schedule.h"
 
 namespace parley {
 
 class SnapshotPace {
  public:
-  static constexpr Duration full_time_per_byte = 20ns;
   static constexpr std::uint64_t order_bytes_max = std::uint64_t{1} << 20;
 
   struct Reading {
@@ -22,31 +22,43 @@ class SnapshotPace {
     std::uint64_t log_bytes = 0;  ///< It changes when clients write.
     Duration work{};              ///< Spent on applying entries since the node started.
     bool is_short_of_space = false;
+    bool is_running = false;
   };
+
+  explicit SnapshotPace(BackgroundWork& work) : job_(work) {}
 
   /// Returns the bytes to order now.
   std::uint64_t advance(const Reading& reading) {
     const Reading last = std::exchange(last_, reading);
     if (reading.log_bytes != last.log_bytes) busy_until_ = reading.now + busy_period;
-    const Duration elapsed = reading.now - last.now;
-    Duration::rep earned = elapsed / full_time_per_byte;
-    if (reading.is_short_of_space) {
-      earned *= 4;
-    } else if (reading.now < busy_until_) {
-      // Expensive entries speed it up, so that it ends before their work makes the next one due.
-      const Duration work = std::max(reading.work - last.work, Duration{});
-      earned = elapsed / busy_time_per_byte + work / SnapshotSchedule::work_per_byte;
+    if (!reading.is_running) {
+      job_.withdraw();
+      return slice_bytes;
     }
-    credit_ = std::min(credit_ + static_cast<std::uint64_t>(earned), order_bytes_max);
-    return credit_ < order_bytes_min ? 0 : std::exchange(credit_, 0);
+    // Expensive entries speed it up, so that it ends before their work makes the next one due.
+    const Duration work = std::max(reading.work - last.work, Duration{});
+    credit_ += static_cast<std::uint64_t>(work / SnapshotSchedule::work_per_byte);
+    request_slice();
+    return credit_ < slice_bytes ? 0 : std::min(std::exchange(credit_, 0), order_bytes_max);
   }
 
  private:
-  static constexpr Duration busy_time_per_byte = 200ns;
   static constexpr Duration busy_period = 100ms;
-  /// A backend rounds an order up to whole parts, so smaller orders would exceed the pace.
-  static constexpr std::uint64_t order_bytes_min = std::uint64_t{56} << 10;
+  /// A backend rounds an order up to whole parts, so smaller slices would exceed the pace.
+  static constexpr std::uint64_t slice_bytes = std::uint64_t{56} << 10;
+  /// What they take on a disk that writes about 150 MB/s.
+  static constexpr Duration slice_cost = 370us;
 
+  void request_slice() {
+    const Urgency usual = last_.now < busy_until_ ? Urgency::Low : Urgency::Normal;
+    job_.request(last_.is_short_of_space ? Urgency::FreesSpace : usual, [this] {
+      credit_ += slice_bytes;
+      job_.charge(slice_cost);
+      if (credit_ < order_bytes_max) request_slice();
+    });
+  }
+
+  BackgroundJob job_;
   Reading last_;
   Duration busy_until_{};
   std::uint64_t credit_ = 0;

@@ -48,9 +48,9 @@ TEST(OperatorTest, AnUpgradedFounderWhoseOracleLogIsEmptyKeepsItsChain) {
 
 TEST(OperatorTest, EachSeededBugIsFound) {
   const std::tuple<OperatorMutation, std::string, std::string> rows[] = {
-      {OperatorMutation::OldFoundingRule, "multi_paxos_1", "agreement"},
-      {OperatorMutation::OldFoundingRule, "multi_paxos_3", "agreement"},
-      {OperatorMutation::OldFoundingRule, "chain_1", "agreement"},
+      {OperatorMutation::OldFoundingRule, "multi_paxos_1", "one_history"},
+      {OperatorMutation::OldFoundingRule, "multi_paxos_3", "one_history"},
+      {OperatorMutation::OldFoundingRule, "chain_1", "one_history"},
       {OperatorMutation::NoHistoryIds, "multi_paxos_3", "stray_excluded"},
       {OperatorMutation::RemovesAtOnce, "multi_paxos_3", "removal_keeps_quorum"},
       {OperatorMutation::RemovesAtOnce, "chain_3", "removal_keeps_quorum"}};

@@ -47,15 +47,15 @@ struct SimulatedBackend {
   std::uint64_t first_mutant_seed = 1;  ///< Shortens the search where seeds are slow.
 };
 
-constexpr SimulatedBackend backends[] = {{"kv_redis_store.toml", 90, 9},
-                                         {"kv_chain.toml", 90, 9},
-                                         {"kv_primary_backup.toml", 90, 9},
-                                         {"kv_vertical_paxos.toml", 90, 9},
-                                         {"kv_caspaxos.toml", 30, 3, 5},
-                                         {"kv_program.toml", 30, 9},
-                                         {"byzantine/pbft.toml", 30, 9, 1},
-                                         {"byzantine/hotstuff.toml", 30, 9, 1, 190},
-                                         {"kv_raft.toml", 30, 9}};
+constexpr SimulatedBackend backends[] = {{"kv_redis_store.toml", 90, 11},
+                                         {"kv_chain.toml", 90, 11},
+                                         {"kv_primary_backup.toml", 90, 11},
+                                         {"kv_vertical_paxos.toml", 90, 11},
+                                         {"kv_caspaxos.toml", 30, 3, 7},
+                                         {"kv_program.toml", 30, 11},
+                                         {"byzantine/pbft.toml", 30, 11, 1},
+                                         {"byzantine/hotstuff.toml", 30, 11, 1, 190},
+                                         {"kv_raft.toml", 30, 11}};
 
 TEST(RedisWorkloadTest, EveryBackendPassesTheChecksThatItHasTheCapabilitiesFor) {
   for (const auto& [deployment, seeds, checks_made, skipped, first_mutant_seed] : backends) {

@@ -7,8 +7,7 @@
 #include <iostream>
 
 #include "apps/lab/apply/step_faults.h"
-#include "apps/parley/campaign/document_reader.h"
-#include "tests/fixtures/simulated_deployment.h"
+#include "tests/sim/node/changing_cluster.h"
 
 namespace parley::apply_test {
 namespace {
@@ -16,17 +15,9 @@ namespace {
 using Names = std::vector<std::string>;
 
 /// Starts with the first deployment, and applies the others.
-SimulatedDeployment changing(const Names& names, HandoverMutation mutation = {}) {
-  const auto path = [](const std::string& name) {
-    return source_root() + "/tests/sim/apply/" + name + ".toml";
-  };
-  changes::ChangeFiles files{.read = file_document_reader({build_root() + "/plugins"}),
-                             .first = path(names.front()),
-                             .mutation = mutation};
-  std::transform(names.begin() + 1, names.end(), std::back_inserter(files.applied), path);
-  if (names[0] == names[1]) files.renews = {"kv"};
-  return SimulatedDeployment{
-      files.first, {}, {.changes = std::make_shared<changes::ChangeFiles>(files)}};
+SimulatedDeployment changing(Names names, HandoverMutation mutation = {}) {
+  for (std::string& name : names) name.insert(0, "apply/");
+  return changing_cluster(names, {}, mutation);
 }
 
 /// These faults happen only at the steps of the change.

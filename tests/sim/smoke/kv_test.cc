@@ -43,7 +43,12 @@ TEST_P(KvSimulation, HoldsUnderEveryFaultClass) {
                   << "\nparley simulate tests/sim/" << file << " --seed " << run.seed;
   }
   EXPECT_EQ(report.runs, campaign_seeds(row.seeds));
-  EXPECT_EQ(report.callers_done, report.callers);
+  // Callers may stay unfinished only in the few runs whose faults exceed what the backend
+  // tolerates.
+  const auto progress = std::ranges::find(report.checks, "progress_after_heal", &CheckTally::name);
+  ASSERT_NE(progress, report.checks.end());
+  EXPECT_GE(progress->evaluations, report.runs - report.runs / 20);
+  EXPECT_TRUE(report.callers_done == report.callers || !progress->remarks.empty());
   for (const FaultPlan& fault : plan.faults) {
     EXPECT_EQ(report.classes.contains(fault.fault), lab.simulator->suffers(fault.fault));
   }

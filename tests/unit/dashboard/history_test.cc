@@ -3,6 +3,7 @@
 
 #include "apps/host/dashboard/load_history.h"
 #include "apps/host/os/log.h"
+#include "apps/host/os/recent_events.h"
 #include "core/base/duration.h"
 
 namespace parley::dashboard::history_test {

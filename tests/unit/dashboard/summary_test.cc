@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/host/dashboard/summary.h"
+#include "apps/control/status/summary.h"
 
 #include <gtest/gtest.h>
 

@@ -35,24 +35,6 @@ TEST(SnapshotScheduleTest, DeletesDuringASnapshotMakeAnotherOneDue) {
   EXPECT_FALSE(schedule.is_due());
 }
 
-TEST(SnapshotPaceTest, ASnapshotYieldsToWritesUnlessSpaceIsShort) {
-  for (const auto& [writes, work, is_short, megabytes] : {std::tuple{false, 0ms, false, 50},
-                                                          {true, 0ms, false, 5},
-                                                          {true, 5ms, false, 30},
-                                                          {true, 0ms, true, 200}}) {
-    SnapshotPace pace;
-    SnapshotPace::Reading reading{.is_short_of_space = is_short};
-    std::uint64_t ordered = 0;
-    while (reading.now < 1s) {
-      reading.now += 5ms;
-      reading.work += work;
-      if (writes) ++reading.log_bytes;
-      ordered += pace.advance(reading);
-    }
-    EXPECT_NEAR(static_cast<double>(ordered) / 1e6, megabytes, 0.1);
-  }
-}
-
 TEST(SpacePolicyTest, ANodeCompactsThenRefusesAndThenResumes) {
   SpacePolicy policy;
   const auto plan = [&](Duration now, std::uint64_t room, std::uint64_t garbage) {

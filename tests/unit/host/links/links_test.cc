@@ -98,8 +98,8 @@ class LinksTest : public testing::Test {
 
   /// The hello with which `claimed` dials b.
   Bytes dials_b(PrincipalId claimed, std::uint64_t incarnation) {
-    return Greeter{cluster_.tables(), cluster_.keys, claimed, incarnation}.hello(HelloKind::Dials,
-                                                                                 b, 5, 0);
+    return link_message(Greeter{cluster_.tables(), cluster_.keys, claimed, incarnation}.hello(
+        HelloKind::Dials, b, 5, 0));
   }
 
   /// Greets b as `claimed` and proves it; the descriptor.
@@ -109,7 +109,7 @@ class LinksTest : public testing::Test {
   int greet_b_as(PrincipalId claimed, std::uint64_t incarnation, int fd) {
     const Greeter greeter{cluster_.tables(), cluster_.keys, claimed, incarnation};
     const std::uint64_t nonce = begin_to_greet_b(claimed, fd);
-    EXPECT_GT(write_some(fd, greeter.hello(HelloKind::Confirms, b, 5, nonce)), 0);
+    EXPECT_GT(write_some(fd, link_message(greeter.hello(HelloKind::Confirms, b, 5, nonce))), 0);
     return fd;
   }
 
@@ -129,7 +129,8 @@ class LinksTest : public testing::Test {
     const Tables& tables = cluster_.tables();
     hello.deployment = deployment_number("test");
     hello.wanted = b;
-    const Bytes own = Greeter{tables, cluster_.keys, c, 1}.hello(HelloKind::Dials, b, 1, 0);
+    const Bytes own =
+        link_message(Greeter{tables, cluster_.keys, c, 1}.hello(HelloKind::Dials, b, 1, 0));
     const Hello known = decode_hello(*LinkMessages{own}.next())->hello;
     hello.principals = known.principals;
     hello.objects = known.objects;
@@ -258,7 +259,8 @@ TEST_F(TcpLinksTest, AnotherDeploymentsHelloIsRefusedAndCounted) {
   const auto links_b = open(b, at_b_, 2);
   Cluster another{3};
   another.deployment.name = "another";
-  throw_at_b(Greeter{another.tables(), another.keys, a, 1}.hello(HelloKind::Dials, b, 5, 0));
+  throw_at_b(
+      link_message(Greeter{another.tables(), another.keys, a, 1}.hello(HelloKind::Dials, b, 5, 0)));
   EXPECT_EQ(links_b->statistics().refusals.hello, 1u);
 }
 
@@ -267,21 +269,24 @@ TEST_F(TcpLinksTest, WhoNumbersPrincipalsOrObjectsOtherwiseIsRefused) {
   const auto links_b = open(b, at_b_, 2);
   Cluster swapped{3};
   std::swap(swapped.deployment.principals[0], swapped.deployment.principals[2]);
-  throw_at_b(Greeter{swapped.tables(), swapped.keys, a, 1}.hello(HelloKind::Dials, b, 5, 0));
+  throw_at_b(
+      link_message(Greeter{swapped.tables(), swapped.keys, a, 1}.hello(HelloKind::Dials, b, 5, 0)));
   EXPECT_EQ(links_b->statistics().refusals.hello, 1u);
   Cluster renamed{3};
   renamed.deployment.objects[0].name = "another";
-  throw_at_b(Greeter{renamed.tables(), renamed.keys, a, 1}.hello(HelloKind::Dials, b, 5, 0));
+  throw_at_b(
+      link_message(Greeter{renamed.tables(), renamed.keys, a, 1}.hello(HelloKind::Dials, b, 5, 0)));
   EXPECT_EQ(links_b->statistics().refusals.hello, 2u);
   // Each would find a majority of its own.
   Cluster fewer{3};
   fewer.deployment.objects[0].membership.order.pop_back();
-  throw_at_b(Greeter{fewer.tables(), fewer.keys, a, 1}.hello(HelloKind::Dials, b, 5, 0));
+  throw_at_b(
+      link_message(Greeter{fewer.tables(), fewer.keys, a, 1}.hello(HelloKind::Dials, b, 5, 0)));
   EXPECT_EQ(links_b->statistics().refusals.hello, 3u);
   Cluster longer{4};  // b cannot judge the longer list; whoever has it judges b's.
   std::swap(longer.deployment.principals[2], longer.deployment.principals[3]);
   const Greeter of_b{cluster_.tables(), cluster_.keys, b, 2};
-  const Bytes hello = of_b.hello(HelloKind::Answers, a, 6, 5);
+  const Bytes hello = link_message(of_b.hello(HelloKind::Answers, a, 6, 5));
   EXPECT_FALSE(Greeter(longer.tables(), longer.keys, a, 1).read(*LinkMessages{hello}.next()).ok());
 }
 
@@ -351,14 +356,14 @@ TEST_F(TcpLinksTest, AHelloThatWasOverheardProvesNothing) {
   const int first = connect_to_b();
   const std::uint64_t nonce = begin_to_greet_b(c, first);
   const Greeter greeter{cluster_.tables(), cluster_.keys, c, 7};
-  const Bytes overheard = greeter.hello(HelloKind::Confirms, b, 5, nonce);
+  const Bytes overheard = link_message(greeter.hello(HelloKind::Confirms, b, 5, nonce));
   const int second = connect_to_b();
   begin_to_greet_b(c, second);
   ASSERT_GT(write_some(second, overheard), 0);
   std::uint8_t room[1];
   EXPECT_TRUE(run_until(loop_, [&] { return read_some(second, room) == 0; }));
   EXPECT_FALSE(links_b->hears(c));
-  ASSERT_GT(write_some(first, greeter.hello(HelloKind::Answers, b, 5, nonce)), 0);
+  ASSERT_GT(write_some(first, link_message(greeter.hello(HelloKind::Answers, b, 5, nonce))), 0);
   EXPECT_TRUE(run_until(loop_, [&] { return read_some(first, room) == 0; })) << "of another kind";
   EXPECT_EQ(links_b->statistics().refusals.evidence, 2u);
   for (const int fd : {first, second}) ::close(fd);
@@ -811,7 +816,7 @@ TEST_F(LinksTest, DatagramsOfVersion010AreRefusedButProbesAreIgnored) {
   const int fd =
       bind_udp(*resolve_address(cluster_.deployment.principals[0].address, true)).value();
   const Greeter greeter{cluster_.tables(), cluster_.keys, a, 1};
-  for (const Bytes& datagram : {greeter.legacy_probe(HelloKind::Beats, b),
+  for (const Bytes& datagram : {legacy_probe(greeter.legacy_hello(HelloKind::Beats, b)),
                                 legacy_hello(HelloKind::Beats), to_bytes("the end")}) {
     ASSERT_GT(::sendto(fd, datagram.data(), datagram.size(), 0, to.pointer(), to.size), 0);
   }

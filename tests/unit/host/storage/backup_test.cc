@@ -6,8 +6,9 @@
 
 #include <fstream>
 
-#include "apps/host/backup/backup_replay.h"
+#include "apps/control/backup/backup_replay.h"
 #include "apps/host/backup/backup_time.h"
+#include "apps/host/storage/local_files.h"
 
 namespace parley::backup_test {
 
@@ -43,7 +44,7 @@ class BackupTest : public ::testing::Test {
     const auto store = [this](const BackupChunk& chunk) {
       std::optional<BackupFileWriter>& file = chunk.is_base ? base_ : tail_;
       if (is_stalled_) return false;
-      if (!file) file.emplace(series_, BackupOrigin{"test"}, chunk);
+      if (!file) file.emplace(local_file(series_), BackupOrigin{"test"}, chunk);
       EXPECT_TRUE(file->append(chunk));
       if (chunk.is_last) file.reset();
       return true;
@@ -76,7 +77,7 @@ class BackupTest : public ::testing::Test {
   }
 
   std::string restored(std::optional<std::uint64_t> time_ms) const {
-    std::vector<BackupSeries> all = find_backup_series(root_);
+    std::vector<BackupSeries> all = find_backup_series(local_file(root_));
     const Result<RestoredState> found = replay_.restore(all, time_ms);
     if (!found) return "refused";
     Bytes letters;
@@ -84,11 +85,13 @@ class BackupTest : public ::testing::Test {
     return std::string{text_of(letters)};
   }
   std::vector<std::string> problems() const {
-    BackupSeries series = find_backup_series(root_).at(0);
+    BackupSeries series = find_backup_series(local_file(root_)).at(0);
     replay_.verify(series);
     return series.problems;
   }
-  std::vector<BackupSpan> covered() const { return covered_times(find_backup_series(root_)); }
+  std::vector<BackupSpan> covered() const {
+    return covered_times(find_backup_series(local_file(root_)));
+  }
 
   std::filesystem::path root_ = ::testing::TempDir() + "backup_test." + std::to_string(::getpid());
   std::filesystem::path series_;
@@ -160,7 +163,7 @@ TEST_F(BackupTest, EveryFlippedByteAndEveryTruncationIsFound) {
   write_two_bases();
   ASSERT_THAT(problems(), ElementsAre());
   for (const bool is_base : {true, false}) {
-    const std::filesystem::path file = backup_file_path(series_, is_base, 2);
+    const std::filesystem::path file = backup_file_path(local_file(series_), is_base, 2).string();
     std::string intact(std::filesystem::file_size(file), '\0');
     std::ifstream{file}.read(intact.data(), std::ssize(intact));
     for (std::size_t at = 0; at < intact.size(); ++at) {
@@ -179,7 +182,8 @@ TEST_F(BackupTest, EveryFlippedByteAndEveryTruncationIsFound) {
 
 TEST_F(BackupTest, AMissingOrRenamedTailIsReported) {
   write_two_bases();
-  std::filesystem::rename(backup_file_path(series_, false, 1), backup_file_path(series_, false, 3));
+  std::filesystem::rename(backup_file_path(local_file(series_), false, 1).string(),
+                          backup_file_path(local_file(series_), false, 3).string());
   EXPECT_THAT(problems(), ElementsAre(HasSubstr("is missing"), HasSubstr("another name")));
   EXPECT_THAT(covered(), ElementsAre(BackupSpan{12'001, 14'000}));
 }
@@ -192,7 +196,7 @@ TEST_F(BackupTest, VerifyFindsABaseThatTheTailsDoNotLeadTo) {
 
 TEST_F(BackupTest, OtherCodeDoesNotReplayASeries) {
   write_two_bases();
-  std::vector<BackupSeries> all = find_backup_series(root_);
+  std::vector<BackupSeries> all = find_backup_series(local_file(root_));
   EXPECT_EQ((BackupReplay{initial_, {"other"}, true}.restore(all, 2'000).error().code),
             ErrorCode::Configuration);
 }
@@ -201,11 +205,11 @@ TEST_F(BackupTest, RetentionKeepsWhatTheCutoffNeeds) {
   write_two_bases();
   begin("2");
   poll(15'000, 15'000);
-  prune_backups(series_, "another deployment", 99'000);
+  prune_backups(local_file(series_), "another deployment", 99'000);
   const std::map<std::uint64_t, std::uint64_t> kept{
       {12'000, 1'000}, {12'001, 12'001}, {14'000, 12'001}, {99'000, 14'001}};
   for (const auto& [cutoff_ms, from_ms] : kept) {
-    prune_backups(series_, "test", cutoff_ms);
+    prune_backups(local_file(series_), "test", cutoff_ms);
     EXPECT_THAT(covered(), ElementsAre(BackupSpan{from_ms, 15'000})) << cutoff_ms;
   }
   EXPECT_FALSE(std::filesystem::exists(root_ / "r1" / "1"));
@@ -216,7 +220,7 @@ TEST_F(BackupTest, ABaseOfALaggingReplicaDoesNotReplaceTheLastOneThatCanBeRestor
   begin("2");
   decide(15'000, 14'000, 'c');
   poll(16'000, 14'000);
-  prune_backups(series_, "test", 99'000);
+  prune_backups(local_file(series_), "test", 99'000);
   EXPECT_EQ(restored(std::nullopt), "ab");
 }
 

@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/host/storage/cluster_record.h"
+#include "apps/host/storage/local_record.h"
 
 #include <gtest/gtest.h>
 

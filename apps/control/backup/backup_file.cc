@@ -1,0 +1,126 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/control/backup/backup_file.h"
+
+#include <fmt/core.h>
+
+namespace parley {
+namespace {
+
+constexpr std::string_view backup_magic = "PARLEYBK";
+constexpr std::uint8_t backup_format = 10;
+constexpr std::size_t backup_read_size = std::size_t{64} << 10;
+
+Error damaged_backup(const FilePath& file, std::string_view why) {
+  return {ErrorCode::BadSource, fmt::format("{}: {}", file.string(), why)};
+}
+
+/// A failed read ends the parts, and is recorded in `status`.
+NextPart backup_parts(const FileInput& in, std::uint64_t begin, std::uint64_t end, Status& status) {
+  return [&in, &status, begin, end, part = Bytes{}]() mutable {
+    Result<Bytes> read = in.read(begin, std::min<std::uint64_t>(end - begin, backup_read_size));
+    if (!read) status = read.error();
+    part = read ? std::move(*read) : Bytes{};
+    begin += part.size();
+    return ByteView{part};
+  };
+}
+
+Error unreadable_backup(const FilePath& file, const Error& why) {
+  return {ErrorCode::Io, file.string() + ": cannot be read: " + why.message};
+}
+
+}  // namespace
+
+std::string backup_time_text(std::uint64_t time_ms) {
+  constexpr std::uint64_t day_ms = 86'400'000;
+  const std::chrono::year_month_day date{
+      std::chrono::sys_days{std::chrono::days{time_ms / day_ms}}};
+  const std::uint64_t seconds = time_ms % day_ms / 1'000;
+  return fmt::format("{:04}-{:02}-{:02}T{:02}:{:02}:{:02}.{:03}Z", int{date.year()},
+                     unsigned{date.month()}, unsigned{date.day()}, seconds / 3'600,
+                     seconds / 60 % 60, seconds % 60, time_ms % 1'000);
+}
+
+FilePath backup_file_path(const FilePath& series, bool is_base, std::uint64_t number) {
+  return series / fmt::format("{:010}.{}", number, is_base ? "base" : "tail");
+}
+
+Result<BackupHead> read_backup_head(const FilePath& file) {
+  const Result<FileInput> input = file.system().open(file.string());
+  if (!input) return unreadable_backup(file, input.error());
+  BackupHead head{.file_size = input->size};
+  Status status;
+  const NextPart next = backup_parts(*input, 0, head.file_size, status);
+  const ByteView start = next();
+  Reader in{start};
+  if (text_of(in.raw(backup_magic.size())) != backup_magic)
+    return damaged_backup(file, "it is not a backup file");
+  if (const std::uint8_t format = in.u8(); format != backup_format)
+    return damaged_backup(file, fmt::format("expected format {}, found {}", backup_format, format));
+  const ByteView encoded = in.bytes();
+  const bool is_intact = in.u64() == fingerprint(encoded) && in.ok();
+  head.content_offset = start.size() - in.remaining();
+  Reader fields{encoded};
+  head.origin.deployment = fields.text();
+  const FilePath series = file.parent_path().parent_path() / fields.text();
+  const bool is_base = fields.flag();
+  const std::uint64_t number = fields.varint();
+  head.span = {fields.varint(), fields.varint()};
+  head.origin.code = read_code(fields);
+  if (!is_intact || !fields.finished() || head.content_offset + sizeof(Digest) > head.file_size)
+    return damaged_backup(file, "its header is damaged, or it is truncated");
+  if (backup_file_path(series, is_base, number) != file)
+    return damaged_backup(file, "it was written under another name, or in another folder");
+  return head;
+}
+
+Status read_backup_content(const FilePath& file, const std::function<void(const NextPart&)>& read) {
+  const Result<BackupHead> head = read_backup_head(file);
+  if (!head) return head.error();
+  const std::uint64_t end = head->file_size - sizeof(Digest);
+  const Result<FileInput> in = file.system().open(file.string());
+  if (!in) return unreadable_backup(file, in.error());
+  const std::unique_ptr<FileChecksum> hash = file.system().make_checksum();
+  Status status;
+  const NextPart next = backup_parts(*in, 0, end, status);
+  for (ByteView part = next(); !part.empty(); part = next()) hash->add(part);
+  if (!equal(backup_parts(*in, end, head->file_size, status)(), hash->finish().bytes))
+    return damaged_backup(file, "its checksum is wrong, so it is damaged or truncated");
+  read(backup_parts(*in, head->content_offset, end, status));
+  if (!status) return Error{ErrorCode::Io, file.string() + ": " + status.error().message};
+  return {};
+}
+
+BackupFileWriter::BackupFileWriter(const FilePath& series, const BackupOrigin& origin,
+                                   const BackupChunk& first)
+    : file_(series.system().create(backup_file_path(series, first.is_base, first.number).string())),
+      hash_(series.system().make_checksum()) {
+  const SharedBytes head = written([&](Writer& out) {
+    out.text(origin.deployment);
+    out.text(series.filename());
+    out.flag(first.is_base);
+    out.varint(first.number);
+    out.varint(first.span.from_ms);
+    out.varint(first.span.to_ms);
+    write_code(out, origin.code);
+  });
+  write(written([&](Writer& out) {
+    for (const std::uint8_t byte : view_of(backup_magic)) out.u8(byte);
+    out.u8(backup_format);
+    out.bytes(head);
+    out.u64(fingerprint(head));
+  }));
+}
+
+void BackupFileWriter::write(ByteView bytes) {
+  hash_->add(bytes);
+  if (status_) status_ = file_->append(bytes);
+}
+
+Status BackupFileWriter::append(const BackupChunk& chunk) {
+  write(chunk.bytes);
+  if (chunk.is_last) write(hash_->finish().bytes);
+  return status_ && chunk.is_last ? file_->commit() : status_;
+}
+
+}  // namespace parley

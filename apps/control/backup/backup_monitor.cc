@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/control/backup/backup_monitor.h"
+
+#include "apps/control/health/node_health.h"
+#include "apps/control/status/status.h"
+
+namespace parley {
+namespace {
+
+constexpr Duration backup_poll_interval = 25ms;
+constexpr Duration backup_settings_interval = 1s;
+/// As in the alert ParleyBackupStale.
+constexpr Duration backup_late_after = 300s;
+
+}  // namespace
+
+BackupMonitor::BackupMonitor(NodeEnvironment& environment, const NodeHealth& health)
+    : environment_(environment),
+      health_(health),
+      timer_(environment.driver().make_timer([this] { poll(); })) {}
+
+void BackupMonitor::stop() {
+  timer_->cancel();
+  backups_.clear();
+}
+
+void BackupMonitor::poll() {
+  const std::shared_ptr<const BackupSettings> wanted = environment_.tables().deployment.backup;
+  timer_->start_after(wanted == nullptr ? backup_settings_interval : backup_poll_interval);
+  if (wanted == nullptr) return backups_.clear();
+  if (wanted->directory != settings_.directory || wanted->retention != settings_.retention)
+    backups_.clear();
+  settings_ = *wanted;
+  const std::map<std::string, BackupSource> sources =
+      backup_sources(environment_.service(), settings_);
+  std::erase_if(backups_, [&](const auto& each) { return !sources.contains(each.first); });
+  for (const auto& [name, source] : sources) {
+    std::unique_ptr<ObjectBackup>& backup = backups_[name];
+    if (backup == nullptr) backup = std::make_unique<ObjectBackup>(environment_, name);
+    const InstanceHealth* const health = health_.find(source.instance);
+    const auto complete_at =
+        health == nullptr ? std::nullopt : health->complete_at(environment_.now());
+    backup->poll(source, complete_at, settings_);
+  }
+}
+
+void BackupMonitor::add_to(dashboard::NodeReport& report) const {
+  for (const auto& [name, backup] : backups_) {
+    report.backups.push_back({.object = name,
+                              .exists = backup->restorable_to_ms() > 0,
+                              .is_late = backup->age() > settings_.interval + backup_late_after,
+                              .age_seconds = static_cast<std::uint64_t>(backup->age() / 1s)});
+  }
+}
+
+}  // namespace parley

@@ -1,0 +1,134 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/control/backup/backup_replay.h"
+
+#include <algorithm>
+#include <set>
+
+namespace parley {
+namespace {
+
+/// `use` returns whether it has understood the content.
+bool use_backup_file(BackupSeries& series, bool is_base, std::uint64_t number,
+                     const std::function<bool(const NextPart&)>& use) {
+  const FilePath file = backup_file_path(series.path, is_base, number);
+  bool is_understood = false;
+  const Status read =
+      read_backup_content(file, [&](const NextPart& next) { is_understood = use(next); });
+  if (read && is_understood) return true;
+  series.problems.push_back(read ? file.string() + ": the object rejects its content"
+                                 : read.error().message);
+  (is_base ? series.bases : series.tails).erase(number);
+  return false;
+}
+
+Digest digest_of_replayed(const BackupSeries& series, const Object& state) {
+  constexpr std::size_t part_bytes = std::size_t{1} << 20;
+  const std::unique_ptr<FileChecksum> hash = series.path.system().make_checksum();
+  Bytes cursor;
+  for (bool has_more = true; has_more;) {
+    Bytes part;
+    has_more = state.snapshot_part(cursor, part_bytes, part);
+    hash->add(part);
+  }
+  return hash->finish();
+}
+
+Error uncovered_time(std::span<const BackupSeries> all, std::uint64_t time_ms) {
+  const std::vector<BackupSpan> spans = covered_times(all);
+  if (spans.empty()) return {ErrorCode::BadSource, "the backup has no time that can be restored"};
+  std::string message = "the backup does not cover " + backup_time_text(time_ms);
+  const auto later = std::ranges::upper_bound(spans, time_ms, {}, &BackupSpan::from_ms);
+  if (later != spans.begin())
+    message += "; the nearest earlier time is " + backup_time_text(std::prev(later)->to_ms);
+  if (later != spans.end())
+    message += "; the nearest later time is " + backup_time_text(later->from_ms);
+  return {ErrorCode::BadSource, message};
+}
+
+}  // namespace
+
+std::unique_ptr<Object> BackupReplay::load_base(BackupSeries& series, std::uint64_t number) const {
+  std::unique_ptr<Object> state = can_replay(series) ? initial_.clone() : nullptr;
+  const auto load = [&](const NextPart& next) { return !state || state->restore_parts(next); };
+  if (!use_backup_file(series, true, number, load)) return nullptr;
+  return state;
+}
+
+std::unique_ptr<Object> BackupReplay::replay(BackupSeries& series, const RestorePath& path,
+                                             std::uint64_t time_ms) const {
+  std::unique_ptr<Object> state = load_base(series, path.base);
+  if (state == nullptr) return nullptr;
+  TailReplay replayed = TailReplay::Applied;
+  const auto apply = [&](const NextPart& next) {
+    replayed = replay_backup_tail(next, time_ms, *state);
+    return replayed != TailReplay::Malformed;
+  };
+  for (std::uint64_t number = path.base;
+       series.tails.contains(number) && replayed == TailReplay::Applied; ++number) {
+    if (!use_backup_file(series, false, number, apply)) return nullptr;
+  }
+  return state;
+}
+
+Result<RestoredState> BackupReplay::restore(std::span<BackupSeries> all,
+                                            std::optional<std::uint64_t> time_ms) const {
+  // Each attempt that fails removes a file.
+  for (;;) {
+    const std::vector<BackupSpan> spans = covered_times(all);
+    const std::uint64_t wanted_ms = time_ms.value_or(spans.empty() ? 0 : spans.back().to_ms);
+    BackupSeries* best = nullptr;
+    RestorePath shortest;
+    std::pair<bool, std::uint64_t> best_rank;
+    for (BackupSeries& series : all) {
+      for (const RestorePath& path : series.restore_paths()) {
+        const std::pair rank{can_replay(series), series.bases.at(path.base).from_ms};
+        if (!path.span.contains(wanted_ms) || rank < best_rank) continue;
+        best = &series;
+        shortest = path;
+        best_rank = rank;
+      }
+    }
+    if (best == nullptr) return uncovered_time(all, wanted_ms);
+    if (!can_replay(*best)) {
+      return Error{ErrorCode::Configuration,
+                   "at that time the object ran " + describe_code(best->origin.code) +
+                       ", and the deployment has " + describe_code(code_) +
+                       "; restore with --output and a deployment file that has the earlier code "
+                       "and another data_dir, "
+                       "and import the result"};
+    }
+    if (std::unique_ptr<Object> state = replay(*best, shortest, time_ms.value_or(UINT64_MAX)))
+      return RestoredState{std::move(state), best->node(), wanted_ms};
+  }
+}
+
+void BackupReplay::verify(BackupSeries& series) const {
+  std::set<std::uint64_t> numbers;
+  for (const auto& [number, span] : series.bases) numbers.insert(number);
+  for (const auto& [number, span] : series.tails) numbers.insert(number);
+  std::unique_ptr<Object> state;
+  const auto apply = [&](const NextPart& next) {
+    return !state || replay_backup_tail(next, UINT64_MAX, *state) == TailReplay::Applied;
+  };
+  for (const std::uint64_t number : numbers) {
+    if (!series.tails.contains(number - 1)) state.reset();
+    std::unique_ptr<Object> base =
+        series.bases.contains(number) ? load_base(series, number) : nullptr;
+    if (base && state && is_canonical_ &&
+        digest_of_replayed(series, *base) != digest_of_replayed(series, *state)) {
+      series.problems.push_back(backup_file_path(series.path, true, number).string() +
+                                ": it differs from the state that the earlier files give");
+      series.bases.erase(series.bases.begin(), series.bases.find(number));
+    }
+    if (base) state = std::move(base);
+    if (series.tails.contains(number)) use_backup_file(series, false, number, apply);
+  }
+}
+
+BackupReplay replay_for(const Tables& tables, const ObjectEntry& object) {
+  const Plugin& plugin = *tables.plugins_of(object).find(PARLEY_KIND_OBJECT, object.object.name);
+  return {*tables.initial_state(object.instance), code_of(tables, object),
+          (plugin.descriptor->guarantees & PARLEY_GUARANTEE_CANONICAL) != 0};
+}
+
+}  // namespace parley

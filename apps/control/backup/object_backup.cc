@@ -1,0 +1,147 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/control/backup/object_backup.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+
+#include "apps/service/coverage_mark.h"
+
+namespace parley {
+namespace {
+
+constexpr Duration backup_retry_min = 1s;
+constexpr Duration backup_retry_max = 60s;
+/// A replica that is catching up may yet install a snapshot, which would make its base useless.
+constexpr Duration backup_catch_up_wait = 10s;
+/// A large base is not written slowly for longer, because the backup may not be usable without it.
+constexpr Duration slow_base_time_max = 30s;
+constexpr Duration backup_lag_max = std::int64_t{BackupRecorder::lag_max_ms} * 1ms;
+
+}  // namespace
+
+ObjectBackup::ObjectBackup(NodeEnvironment& environment, std::string object)
+    : environment_(environment),
+      object_(std::move(object)),
+      restorable_at_(environment.now()),
+      begins_at_(restorable_at_) {}
+
+ObjectBackup::~ObjectBackup() {
+  if (recorder_ != nullptr) close_series();
+}
+
+std::uint64_t ObjectBackup::now_ms() const {
+  return static_cast<std::uint64_t>((environment_.now() + clock_offset_) / 1ms);
+}
+
+Duration ObjectBackup::age() const {
+  return environment_.now() - restorable_at_;
+}
+
+void ObjectBackup::warn(const std::string& problem) {
+  if (std::exchange(warning_, problem) == problem) return;
+  environment_.log(LogLevel::Warning, fmt::format("object {}: {}", object_, problem));
+}
+
+void ObjectBackup::poll(const BackupSource& source, std::optional<Duration> complete_at,
+                        const BackupSettings& settings) {
+  const Duration now = environment_.now();
+  clock_offset_ = source.clock_offset;
+  if (recorder_ != nullptr) review_series(source);
+  if (!source.refusal.empty()) warn(fmt::format("it is not backed up, because {}", source.refusal));
+  if (source.state == nullptr) return;
+  if (recorder_ == nullptr) {
+    const bool is_current = complete_at && now - *complete_at < backup_lag_max;
+    if (!has_room() || now < begins_at_ + (is_current ? Duration{} : backup_catch_up_wait)) return;
+    begin_series(source, settings);
+  }
+  if (complete_at)
+    recorder_->on_complete_at(static_cast<std::uint64_t>((*complete_at + clock_offset_) / 1ms));
+  recorder_->poll(*source.state, settings);
+  continue_base();
+}
+
+bool ObjectBackup::has_room() const {
+  return writer_.queued_bytes() < BackupQueue::queued_bytes_max / 4;
+}
+
+void ObjectBackup::continue_base() {
+  if (!recorder_->is_writing_base()) {
+    base_began_at_.reset();
+    return job_.unpin();
+  }
+  if (!base_began_at_) {
+    base_began_at_ = environment_.now();
+    job_.pin(instance_, [this] { recorder_->end("the copy for a base takes too much memory"); });
+  }
+  if (!has_room()) return;
+  // An interruption may mean that an earlier copy was held for too long.
+  const bool is_urgent = interruptions_ > 0 || recorder_->base_lags() ||
+                         environment_.now() - *base_began_at_ > slow_base_time_max;
+  job_.request(is_urgent ? Urgency::Normal : Urgency::Low, [this] {
+    if (!recorder_->is_writing_base()) return;
+    recorder_->write_base_part();
+    if (!recorder_->is_writing_base()) environment_.mark(CoverageMark::BackupBaseWritten);
+    continue_base();
+  });
+}
+
+void ObjectBackup::review_series(const BackupSource& source) {
+  const Duration now = environment_.now();
+  const SeriesWriter::Progress progress = writer_.progress_of(*series_);
+  if (progress.restorable_to_ms > 0 && progress.restorable_to_ms != restorable_to_ms_) {
+    restorable_to_ms_ = progress.restorable_to_ms;
+    restorable_at_ = static_cast<std::int64_t>(restorable_to_ms_) * 1ms - clock_offset_;
+    if (!std::exchange(warning_, {}).empty()) {
+      environment_.mark(CoverageMark::BackupResumed);
+      environment_.log(LogLevel::Info, fmt::format("object {}: the backup has resumed", object_));
+    }
+    if (now - begins_at_ > backup_retry_max) retry_pause_ = {};
+  }
+  const std::string_view failure =
+      progress.failure.empty() ? recorder_->ended_because() : progress.failure;
+  if (!failure.empty()) {
+    ++interruptions_;
+    environment_.mark(CoverageMark::BackupInterrupted);
+    warn(fmt::format("the backup is interrupted, and starts again with a new base: {}", failure));
+    begins_at_ = now + retry_pause_;
+    retry_pause_ = std::clamp(2 * retry_pause_, backup_retry_min, backup_retry_max);
+  }
+  if (!failure.empty() || source.state == nullptr || source.instance != instance_) close_series();
+}
+
+void ObjectBackup::begin_series(const BackupSource& source, const BackupSettings& settings) {
+  PARLEY_ASSERT(series_ == nullptr && !base_began_at_);
+  const Tables& tables = objects_.tables();
+  std::string name = backup_time_text(now_ms());
+  std::erase_if(name, [](char each) { return each == '-' || each == ':'; });
+  name += fmt::format("-{:08x}", objects_.driver().draw_number() >> 32);
+  instance_ = source.instance;
+  environment_.mark(CoverageMark::BackupSeriesBegun);
+  const FilePath folder =
+      writer_.directory(settings.directory) / object_ / environment_.name(environment_.self());
+  series_ = std::make_shared<BackupQueue::Series>(
+      BackupQueue::Series{SeriesWriter{{folder / name,
+                                        {tables.deployment.name, code_of(tables, *source.entry)},
+                                        settings.retention,
+                                        environment_.directory().string()}}});
+  const auto store = [this](BackupChunk chunk) {
+    const bool fits = writer_.queued_bytes() < BackupQueue::queued_bytes_max;
+    if (fits) writer_.add(series_, std::move(chunk));
+    return fits;
+  };
+  recorder_ = std::make_shared<BackupRecorder>(
+      BackupRecorder::Parts{[this] { return now_ms(); }, store, source.has_timestamps},
+      *source.state);
+  source.state->marks()->listener = recorder_;
+}
+
+void ObjectBackup::close_series() {
+  std::exchange(recorder_, nullptr)->end("it was closed");
+  writer_.add(std::exchange(series_, nullptr), std::nullopt);
+  job_.withdraw();
+  job_.unpin();
+  base_began_at_.reset();
+}
+
+}  // namespace parley

@@ -1,0 +1,62 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Keeps the backup of one object going on one node. It begins a series when the replica is current,
+// writes the bases, and begins another series after a snapshot, a handover or a failure of the
+// disk. Belongs to the node's thread.
+#pragma once
+
+#include <optional>
+
+#include "apps/control/backup/series_writer.h"
+#include "apps/control/node_environment.h"
+#include "apps/service/backup/backup_source.h"
+
+namespace parley {
+
+class ObjectBackup {
+ public:
+  /// `environment` outlives it.
+  ObjectBackup(NodeEnvironment& environment, std::string object);
+  ~ObjectBackup();
+  ObjectBackup(const ObjectBackup&) = delete;
+  ObjectBackup& operator=(const ObjectBackup&) = delete;
+
+  /// `complete_at`: as InstanceHealth::complete_at.
+  void poll(const BackupSource& source, std::optional<Duration> complete_at,
+            const BackupSettings& settings);
+
+  /// Since the latest time that the files can restore, or else since this node began to try.
+  Duration age() const;
+  /// That time; 0 if there is none.
+  std::uint64_t restorable_to_ms() const { return restorable_to_ms_; }
+  std::uint64_t interruptions() const { return interruptions_; }
+
+ private:
+  void review_series(const BackupSource& source);
+  void begin_series(const BackupSource& source, const BackupSettings& settings);
+  void close_series();
+  bool has_room() const;
+  void continue_base();
+  void warn(const std::string& problem);
+  std::uint64_t now_ms() const;
+
+  NodeEnvironment& environment_;
+  ObjectService& objects_ = environment_.service();
+  BackupQueue& writer_ = environment_.backup_queue();
+  std::string object_;
+  Duration clock_offset_{};
+  Duration restorable_at_;  ///< By the monotonic clock.
+  std::uint64_t restorable_to_ms_ = 0;
+  std::uint64_t interruptions_ = 0;
+  Duration begins_at_;
+  Duration retry_pause_{};
+  std::string warning_;
+
+  InstanceId instance_{};
+  std::shared_ptr<BackupQueue::Series> series_;
+  std::shared_ptr<BackupRecorder> recorder_;
+  BackgroundJob job_{objects_.background()};
+  std::optional<Duration> base_began_at_;
+};
+
+}  // namespace parley

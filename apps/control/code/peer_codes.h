@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Compares the code of this node's objects with what its peers announce in their handshakes. Nodes
+// with incompatible code for one object stay linked for all others. A node of release 0.2.0
+// announces nothing, and is accepted.
+//
+//   extensions = objects:varint { instance:u16 is_built_in:flag [code] }
+//
+// Later releases may append to it.
+#pragma once
+
+#include <vector>
+
+#include "apps/control/code/object_code.h"
+#include "apps/control/node_environment.h"
+
+namespace parley {
+
+class PeerCodes {
+ public:
+  /// `environment` outlives it.
+  explicit PeerCodes(NodeEnvironment& environment);
+
+  /// Takes in the objects that a reload has put into the tables. Returns whether one of the new
+  /// ones has code that peers cannot assume.
+  bool follow_tables();
+  Bytes announcement() const;
+  /// Updates what is known of the peer, and logs each difference. Accepts any bytes.
+  void on_announcement(PrincipalId peer, ByteView extensions);
+
+  /// How the peer's code differs; null if it does not, or is unknown.
+  const std::string* difference(PrincipalId peer, InstanceId object) const;
+  /// Peers that have announced their code, and peers that have greeted without doing so.
+  const PrincipalSet& announced() const { return announced_; }
+  const PrincipalSet& outdated() const { return outdated_; }
+
+ private:
+  void compare(PrincipalId peer, const ObjectEntry& object);
+
+  NodeEnvironment& environment_;
+  const Tables& tables_ = environment_.tables();
+  PrincipalId self_ = environment_.self();
+  std::map<InstanceId, ObjectCode> own_;
+  /// nullopt: the built-in plugin. A peer may announce an object before this node has it.
+  std::map<std::pair<PrincipalId, InstanceId>, std::optional<ObjectCode>> theirs_;
+  PrincipalSet announced_;
+  PrincipalSet outdated_;
+  std::map<std::pair<PrincipalId, InstanceId>, std::string> differences_;
+};
+
+}  // namespace parley

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The file `diverged.OBJECT` in a node's directory. It keeps a replica that differed from the
+// majority out of service across restarts, and remembers that the replica has been rebuilt.
+#pragma once
+
+#include <cstdint>
+#include <string>
+
+#include "apps/control/file_path.h"
+#include "core/base/duration.h"
+#include "core/base/result.h"
+
+namespace parley {
+
+enum class Divergence : std::uint8_t {
+  None,
+  Found,     ///< The replica is out of service until it is safe to rebuild it.
+  Approved,  ///< A start within approval_lifetime sets its store aside.
+  Rebuilt,
+  Repeated,  ///< It differed again, and stays out until an operator asks for a rebuild.
+  Disputed,  ///< Likewise, because the majority formed only after the difference was known.
+};
+
+/// The other members were available at the time of the approval, and may fail afterwards.
+inline constexpr Duration approval_lifetime = 30s;
+
+class DivergenceRecord {
+ public:
+  DivergenceRecord(const FilePath& directory, const std::string& object)
+      : path_(directory / ("diverged." + object)) {}
+
+  /// A file that cannot be understood counts as Repeated.
+  Divergence read() const;
+  Status write(Divergence stage) const;
+  bool is_older_than(Duration age) const;
+  const FilePath& path() const { return path_; }
+
+ private:
+  FilePath path_;
+};
+
+}  // namespace parley

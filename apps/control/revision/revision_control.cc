@@ -1,0 +1,127 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/control/revision/revision_control.h"
+
+#include "apps/control/revision/registry_frames.h"
+#include "apps/control/revision/revision_file.h"
+#include "apps/service/coverage_mark.h"
+
+namespace parley::revision {
+namespace {
+
+/// It is public, so it omits reasons, which can quote the file. Empty if the change is complete.
+std::string change_in_words(const Revision& revision) {
+  if (revision.steps_done == revision.steps.size()) return {};
+  return (revision.failure.empty() ? "is at step " : "was abandoned at step ") +
+         std::to_string(revision.steps_done + 1) + " of " + std::to_string(revision.steps.size()) +
+         ": " + revision.steps[revision.steps_done].text;
+}
+
+}  // namespace
+
+ChangePlanner planner_for(const ChangeRequest& change) {
+  return [change](const Revision& current, const Survey& survey, const DocumentReader& read) {
+    return plan_change(current, change, survey, read);
+  };
+}
+
+ChangePlanner planner_for(const std::string& object, const MemberChange& change) {
+  return
+      [object, change](const Revision& current, const Survey& survey, const DocumentReader& read) {
+        return plan_member_change(current, object, change, survey, read);
+      };
+}
+
+RevisionControl::RevisionControl(NodeEnvironment& environment, MemberChanger::Progress progress,
+                                 RegistryState stored)
+    : environment_(environment),
+      reconciler_(environment.service(), *this, std::move(progress), std::move(stored)) {
+  if (const SharedRevision& current = reconciler_.revision())
+    environment_.greeter().require_origin(current->origin_digest);
+}
+
+bool RevisionControl::on_frame(PrincipalId from, ByteView frame) {
+  const auto message =
+      open_registry_frame(environment_.greeter(), from, environment_.self(), frame);
+  if (message) reconciler_.on_message(from, *message);
+  return message.has_value();
+}
+
+void RevisionControl::send(PrincipalId to, ByteView message) {
+  const std::optional<Frame> frame = seal_registry_frame(environment_.greeter(), to, message);
+  if (!frame) return;
+  environment_.dial({to});
+  if (!environment_.is_linked(to)) return;
+  environment_.send(to, *frame);
+  environment_.flush();
+}
+
+void RevisionControl::store(const RegistryState& state, Done done) {
+  loader_.write_aside(
+      [state, directory = environment_.directory()] {
+        return write_revision_file(directory, state);
+      },
+      std::move(done));
+}
+
+void RevisionControl::adopt(SharedRevision revision, bool check_only, Done done) {
+  loader_.adopt(std::move(revision), check_only, [this, check_only, done](const Status& status) {
+    if (!check_only && status) environment_.mark(CoverageMark::RevisionAdopted);
+    if (!check_only && !status &&
+        std::exchange(logged_, status.error().message) != status.error().message)
+      environment_.log_with_data("cannot run the cluster's revision yet", ": " + logged_);
+    done(status);
+  });
+}
+
+void RevisionControl::request(const ChangePlanner& planner, bool applies,
+                              const RevisionLoader::Planned& done) {
+  reconciler_.survey([=, this](const Survey& survey) {
+    const auto planning = [=](const Revision& from, const DocumentReader& read) {
+      return planner(from, survey, read);
+    };
+    loader_.plan(reconciler_.revision(), planning, applies,
+                 [=, this](const Result<ChangePlan>& plan) {
+                   if (!plan || !applies || !plan->is_new) return done(plan);
+                   reconciler_.submit(plan->next, [=](const Status& status) {
+                     status ? done(plan) : done(status.error());
+                   });
+                 });
+  });
+}
+
+PrincipalSet RevisionControl::members_to_add(InstanceId object) const {
+  PrincipalSet nodes;
+  const SharedRevision& current = reconciler_.revision();
+  if (current == nullptr) return nodes;
+  for (std::size_t i = current->steps_done; i < current->steps.size(); ++i) {
+    const PlanStep& step = current->steps[i];
+    if (step.kind == StepKind::AddMember && step.instance == object) nodes |= step.nodes;
+  }
+  return nodes;
+}
+
+void RevisionControl::on_stored(const Revision& revision) {
+  environment_.greeter().require_origin(revision.origin_digest);
+  const PrincipalId self = environment_.self();
+  std::string text = change_in_words(revision);
+  if (text.empty()) text = "is applied";
+  if (!revision.present().contains(self)) {
+    environment_.mark(CoverageMark::NodeRemoved);
+    text += ", and has removed this node";
+  }
+  text = "revision " + std::to_string(revision.number) + ' ' + text;
+  if (std::exchange(logged_, text) == text) return;
+  if (revision.failure.empty()) return environment_.log(LogLevel::Info, text);
+  environment_.mark(CoverageMark::RevisionAbandoned);
+  environment_.log_with_data(text, ": " + revision.failure);
+}
+
+void RevisionControl::add_to(dashboard::NodeReport& report) const {
+  const ChangeProgress progress = reconciler_.progress();
+  if (progress.revision == nullptr) return;
+  report.revision = progress.revision->number;
+  report.change = change_in_words(*progress.revision);
+  report.revision_refused = !progress.problem.empty();
+}
+
+}  // namespace parley::revision

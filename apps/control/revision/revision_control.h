@@ -1,0 +1,66 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A node's part in changes of the deployment. It runs the Reconciler over the node's links and its
+// file `revision`, and takes an operator's requests.
+#pragma once
+
+#include "apps/control/node_environment.h"
+#include "apps/control/revision/planner.h"
+#include "apps/control/revision/reconciler.h"
+#include "apps/control/status/status.h"
+
+namespace parley::revision {
+
+/// The work that reads files and loads plugins. No function calls back before it returns.
+class RevisionLoader {
+ public:
+  using Done = ReconcilerHost::Done;
+  using Planning =
+      std::function<Result<ChangePlan>(const Revision& current, const DocumentReader& read)>;
+  using Planned = std::function<void(const Result<ChangePlan>& plan)>;
+
+  virtual ~RevisionLoader() = default;
+  /// Runs `write` where it cannot hold up the node.
+  virtual void write_aside(std::function<Status()> write, Done done) = 0;
+  /// As ReconcilerHost::adopt.
+  virtual void adopt(SharedRevision revision, bool check_only, Done done) = 0;
+  /// `current` is null before the first apply.
+  virtual void plan(SharedRevision current, Planning planning, bool will_apply, Planned done) = 0;
+  /// 0: unknown.
+  virtual std::uint64_t memory_free_bytes() = 0;
+};
+
+using ChangePlanner = std::function<Result<ChangePlan>(
+    const Revision& current, const Survey& survey, const DocumentReader& read)>;
+ChangePlanner planner_for(const ChangeRequest& change);
+ChangePlanner planner_for(const std::string& object, const MemberChange& change);
+
+class RevisionControl final : private ReconcilerHost {
+ public:
+  /// Precondition: the environment has a loader, and the node has booted with `stored`.
+  RevisionControl(NodeEnvironment& environment, MemberChanger::Progress progress,
+                  RegistryState stored);
+
+  /// Returns false unless the frame is an authentic one of the registry.
+  bool on_frame(PrincipalId from, ByteView frame);
+  /// Plans a change. If it `applies`, `done` waits until the cluster has decided on it.
+  void request(const ChangePlanner& planner, bool applies, const RevisionLoader::Planned& done);
+  Reconciler& reconciler() { return reconciler_; }
+  /// The nodes that the applied file makes members, and that its change has not added.
+  PrincipalSet members_to_add(InstanceId object) const;
+  void add_to(dashboard::NodeReport& report) const;
+
+ private:
+  void send(PrincipalId to, ByteView message) override;
+  void store(const RegistryState& state, Done done) override;
+  void adopt(SharedRevision revision, bool check_only, Done done) override;
+  std::uint64_t memory_free_bytes() override { return loader_.memory_free_bytes(); }
+  void on_stored(const Revision& revision) override;
+
+  NodeEnvironment& environment_;
+  RevisionLoader& loader_ = *environment_.revision_loader();
+  Reconciler reconciler_;
+  std::string logged_;
+};
+
+}  // namespace parley::revision

@@ -1,0 +1,145 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/control/start/cluster_join.h"
+
+#include "apps/assembly/numbering.h"
+#include "apps/control/revision/revision_file.h"
+#include "apps/control/start/node_start.h"
+#include "apps/service/coverage_mark.h"
+
+namespace parley {
+
+ClusterJoin::ClusterJoin(JoinEnvironment& environment, const Deployment& file, PrincipalId self,
+                         const PrincipalSet& local, FilePath directory, bool only_joins)
+    : environment_(environment),
+      file_(file),
+      name_(file.principals[self.value].name),
+      directory_(std::move(directory)),
+      only_joins_(only_joins) {
+  constexpr std::size_t probed_peers_max = 16;
+  PARLEY_ASSERT(local.contains(self));
+  (revision::present_nodes(file) - local).for_each([&](PrincipalId peer) {
+    if (peers_.size() < probed_peers_max) peers_.insert(peer);
+  });
+}
+
+Result<std::string> ClusterJoin::attempt() {
+  if (peers_.empty()) return std::string{};
+  const Result<revision::SharedRevision> found = latest_revision({directory_});
+  if (!found) return found.error();
+  const revision::SharedRevision& stored = *found;
+  const std::optional<PrincipalId> number = stored ? stored->node(name_) : std::nullopt;
+  const bool has_data = (directory_ / "cluster.toml").is_file();
+  const bool must_wait = has_met_cluster_ || (stored != nullptr && !number);
+  std::map<PrincipalId, ClusterHint> hints =
+      environment_.probe(peers_, has_data && !must_wait ? 300ms : 2s);
+  const bool has_old_peer =
+      std::erase_if(hints, [](const auto& each) { return each.second.principals.empty(); }) > 0;
+  const std::optional<ClusterHint> hint = best_of(hints);
+  if (only_joins_ && !hint && !has_old_peer && !has_data && stored == nullptr &&
+      has_durable_object()) {
+    return wait(CoverageMark::JoinWaitsForPeers,
+                "this node has no data, and is waiting for peers that have, because [deployment] "
+                "allow_founding = false forbids a new cluster. If the cluster is new, start its "
+                "nodes once without that key");
+  }
+  const std::optional<PrincipalId> listed = hint ? number_in(*hint) : std::nullopt;
+  const bool keeps_revision =
+      hint && number && (listed == number || hint->revision < stored->number);
+  const bool needs_none = hint && hint->revision == 0 && stored == nullptr &&
+                          (has_data || listed || only_adds_nodes(*hint));
+  if ((!hint && !must_wait) || keeps_revision || needs_none) return std::string{};
+  has_met_cluster_ = true;
+  if (!hint || !listed || hint->revision == 0) {
+    return wait(CoverageMark::JoinWaitsForApply,
+                "the cluster does not list this node; waiting for `parley apply` to add it");
+  }
+  const Result<revision::SharedRevision> fetched = environment_.fetch(*hint, *listed);
+  if (!fetched) return fetched.error();
+  if (*fetched == nullptr || (stored != nullptr && (*fetched)->version <= stored->version)) {
+    return wait(CoverageMark::JoinWaitsForRevision,
+                "no peer has sent the cluster's revision; check the keys, and the peers' logs");
+  }
+  if (Status kept = store(**fetched, stored != nullptr); !kept) return kept.error();
+  return std::string{};
+}
+
+/// The latest hint that a trusted peer gives, or enough others.
+std::optional<ClusterHint> ClusterJoin::best_of(
+    const std::map<PrincipalId, ClusterHint>& hints) const {
+  const revision::Electorate electorate = revision::electorate_of(file_, {});
+  const auto rank = [](const ClusterHint& hint) {
+    return std::pair{hint.revision, hint.principals.size()};
+  };
+  std::optional<ClusterHint> latest;
+  for (const auto& each : hints) {
+    const auto equal = static_cast<std::size_t>(std::ranges::count_if(
+        hints, [&](const auto& other) { return other.second == each.second; }));
+    if (!electorate.trusted.contains(each.first) && equal <= electorate.faulty_max) continue;
+    if (!latest || rank(each.second) > rank(*latest)) latest = each.second;
+  }
+  return latest;
+}
+
+std::optional<PrincipalId> ClusterJoin::number_in(const ClusterHint& hint) const {
+  const auto found = std::ranges::find(hint.principals, name_);
+  if (found == hint.principals.end()) return std::nullopt;
+  return PrincipalId{static_cast<std::uint32_t>(found - hint.principals.begin())};
+}
+
+bool ClusterJoin::has_durable_object() const {
+  const std::shared_ptr<const Tables> tables = environment_.own_tables();
+  return tables != nullptr && std::ranges::any_of(file_.objects, [&](const ObjectEntry& object) {
+           const StoreFactory* const store = tables->catalogue->store(object.store.name);
+           return store != nullptr && store->durable();
+         });
+}
+
+/// Such a file needs only a reload of the other nodes.
+bool ClusterJoin::only_adds_nodes(const ClusterHint& hint) const {
+  const std::vector<std::string> names = numbering_of(file_).principals;
+  const std::shared_ptr<const Tables> tables = environment_.own_tables();
+  return tables != nullptr && instances_digest(*tables) == hint.instances_digest &&
+         std::ranges::mismatch(hint.principals, names).in1 == hint.principals.end();
+}
+
+/// A node that was removed and added again is a new principal, with none of its earlier data.
+Status ClusterJoin::store(const revision::Revision& fetched, bool was_removed) const {
+  PARLEY_ASSERT(fetched.node(name_).has_value());
+  if (was_removed) {
+    const std::string aside = directory_.string() + ".removed." + std::to_string(fetched.number);
+    if (const Status moved = directory_.system().rename(directory_.string(), aside); !moved) {
+      return Error{ErrorCode::Io,
+                   directory_.string() +
+                       " is from before the node's removal, and cannot be moved away: " +
+                       moved.error().message};
+    }
+    environment_.mark(CoverageMark::RemovedDirectorySetAside);
+    environment_.log(LogLevel::Warning,
+                     "moved the data from before the node's removal to " + aside);
+  }
+  environment_.mark(CoverageMark::RevisionFetched);
+  environment_.log(LogLevel::Info,
+                   "fetched revision " + std::to_string(fetched.number) + " from its peers");
+  return revision::write_revision_file(directory_, {revision::encode_revision(fetched)});
+}
+
+std::string ClusterJoin::wait(CoverageMark mark, const std::string& reason) {
+  environment_.mark(mark);
+  if (std::exchange(reason_, reason) != reason) environment_.log(LogLevel::Warning, reason);
+  return reason;
+}
+
+void RevisionFetch::on_message(PrincipalId from, ByteView bytes) {
+  const auto message = revision::decode_registry_message(bytes);
+  if (message && message->kind == revision::RegistryMessage::Kind::Decided)
+    registry_.on_message(from, *message, revision::electorate_of(hinted_, {}));
+}
+
+revision::SharedRevision RevisionFetch::result() const {
+  const revision::SharedRevision& found = registry_.decided();
+  const bool fits = found != nullptr && found->number >= hinted_.revision &&
+                    found->node(hinted_.principals[self_.value].name) == self_;
+  return fits ? found : nullptr;
+}
+
+}  // namespace parley

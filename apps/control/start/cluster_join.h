@@ -1,0 +1,77 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Before a node boots, it asks its peers whether the cluster has a revision that it lacks. A new
+// node, or one that has lost its disk, cannot derive the numbers of nodes and instances from an
+// edited file, and must not found a second cluster from it.
+#pragma once
+
+#include "apps/control/control_log.h"
+#include "apps/control/file_path.h"
+#include "apps/control/revision/registry.h"
+#include "apps/control/start/greeter.h"
+
+namespace parley {
+
+/// Nothing else of the node runs yet, so these functions may block.
+class JoinEnvironment : public virtual ControlLog {
+ public:
+  /// The hint of a peer that closes the connection, as release 0.2.0 does, is empty.
+  virtual std::map<PrincipalId, ClusterHint> probe(const PrincipalSet& peers,
+                                                   Duration patience) = 0;
+  /// Reads the node's file with the hint's numbers, and runs a RevisionFetch over its links.
+  virtual Result<revision::SharedRevision> fetch(const ClusterHint& hint, PrincipalId self) = 0;
+  /// Those of the node's file; null if it has an error.
+  virtual std::shared_ptr<const Tables> own_tables() = 0;
+};
+
+class ClusterJoin {
+ public:
+  /// The references outlive it. The `local` nodes start with this one, and are not asked. With
+  /// `only_joins`, a node without data waits until a peer answers.
+  ClusterJoin(JoinEnvironment& environment, const Deployment& file, PrincipalId self,
+              const PrincipalSet& local, FilePath directory, bool only_joins);
+
+  /// Stores the cluster's revision if the node needs it. Returns why the node must wait and try
+  /// again; empty if it may boot.
+  Result<std::string> attempt();
+
+ private:
+  std::optional<ClusterHint> best_of(const std::map<PrincipalId, ClusterHint>& hints) const;
+  bool has_durable_object() const;
+  std::optional<PrincipalId> number_in(const ClusterHint& hint) const;
+  bool only_adds_nodes(const ClusterHint& hint) const;
+  Status store(const revision::Revision& fetched, bool was_removed) const;
+  std::string wait(CoverageMark mark, const std::string& reason);
+
+  JoinEnvironment& environment_;
+  const Deployment& file_;
+  const std::string& name_;
+  FilePath directory_;
+  bool only_joins_;
+  PrincipalSet peers_;
+  bool has_met_cluster_ = false;
+  std::string reason_;
+};
+
+/// Learns a revision that lists the node, and is at least as new as `hinted.revision`.
+class RevisionFetch {
+ public:
+  /// `hinted` outlives it.
+  RevisionFetch(const Deployment& hinted, PrincipalId self) : hinted_(hinted), self_(self) {}
+
+  PrincipalSet peers() const { return revision::present_nodes(hinted_) - PrincipalSet{self_}; }
+  /// A peer answers this report of an earlier version with its revision.
+  Bytes question() const {
+    return revision::encode_registry_message({.version = registry_.version()});
+  }
+  void on_message(PrincipalId from, ByteView bytes);
+  /// Null until there is one.
+  revision::SharedRevision result() const;
+
+ private:
+  const Deployment& hinted_;
+  PrincipalId self_;
+  revision::Registry registry_{revision::RegistryState{}};
+};
+
+}  // namespace parley

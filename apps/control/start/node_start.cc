@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/control/start/node_start.h"
+
+#include "apps/control/code/frozen_marker.h"
+#include "apps/control/repair/divergence_record.h"
+#include "apps/control/repair/recovery_steps.h"
+#include "apps/control/revision/revision_file.h"
+#include "core/kernel/recovery/policy.h"
+
+namespace parley {
+namespace {
+
+/// The file alone would start an empty instance in place of one that `parley apply` has created.
+Status check_needs_no_revision(const std::vector<FilePath>& directories) {
+  const auto was_applied = [](const auto& object) {
+    return object.first.find('.') != std::string::npos;
+  };
+  for (const FilePath& directory : directories) {
+    const std::optional<ClusterRecord> record = read_intact_record(directory);
+    if (!record || std::ranges::none_of(record->objects, was_applied)) continue;
+    return Error{ErrorCode::Io,
+                 (directory / "revision").string() +
+                     " is missing; start the node while a peer runs, or copy the file from one"};
+  }
+  return {};
+}
+
+}  // namespace
+
+Result<revision::SharedRevision> latest_revision(const std::vector<FilePath>& directories) {
+  revision::SharedRevision latest;
+  for (const FilePath& directory : directories) {
+    const Result<revision::RegistryState> state = revision::read_revision_file(directory);
+    if (!state) return state.error();
+    std::optional<revision::Revision> found = revision::decode_revision(state->decided);
+    if (!found || (latest != nullptr && found->version <= latest->version)) continue;
+    latest = std::make_shared<const revision::Revision>(*std::move(found));
+  }
+  return latest;
+}
+
+Result<revision::SharedRevision> revision_to_start(const std::vector<FilePath>& directories) {
+  Result<revision::SharedRevision> stored = latest_revision(directories);
+  if (!stored || *stored != nullptr) return stored;
+  if (Status plain = check_needs_no_revision(directories); !plain) return plain.error();
+  return stored;
+}
+
+Result<Founding> founding_rule(bool allows_founding, bool is_forced) {
+  if (allows_founding) return is_forced ? Founding::Forced : Founding::ByMajority;
+  if (!is_forced) return Founding::Forbidden;
+  return Error{ErrorCode::Configuration,
+               "--force-founding: expected a deployment that allows a new cluster, found "
+               "[deployment] allow_founding = false"};
+}
+
+bool repairs_gaps_in(const Tables& tables, PrincipalId self, const std::string& store) {
+  return !manual_recovery_steps(tables, self) &&
+         std::ranges::all_of(
+             recovery::guarded_objects(tables, self), [&](const InstanceRoute* route) {
+               const ObjectEntry& object = *tables.deployment.object(route->id);
+               return route->store.name != store ||
+                      tables.plugins_of(object).backend(object.backend.name)->repairs_gaps();
+             });
+}
+
+Status begin_approved_rebuilds(const FilePath& directory, const Deployment& deployment,
+                               const std::function<Status(const ObjectEntry&)>& give_up) {
+  for (const ObjectEntry& object : deployment.objects) {
+    const DivergenceRecord divergence{directory, object.storage_name()};
+    if (divergence.read() != Divergence::Approved) continue;
+    if (Status moved = give_up(object); !moved) return moved;
+    if (Status written = divergence.write(Divergence::Rebuilt); !written) return written;
+  }
+  return {};
+}
+
+void forget_deleted_objects(const FilePath& directory, const ClusterRecord& record) {
+  for (const auto& [name, object] : record.objects) {
+    const std::string deleted{base_name(name)};
+    if (deleted == name) continue;
+    frozen_marker(directory, deleted).discard();
+    DivergenceRecord{directory, deleted}.path().discard();
+    (directory / (deleted + ".faults")).discard();
+  }
+}
+
+Status erase_deleted_logs(const FilePath& directory, ClusterRecord& record,
+                          const std::function<Status(const ClusterRecord::Written&)>& erase) {
+  const auto is_deleted = [&](const auto& each) {
+    return std::ranges::count(record.deleted, InstanceId{each.second.instance}) > 0;
+  };
+  for (const auto& each : record.objects) {
+    if (Status done = is_deleted(each) ? erase(each.second) : Status{}; !done) return done;
+  }
+  return std::erase_if(record.objects, is_deleted) == 0 ? Status{}
+                                                        : write_cluster_record(directory, record);
+}
+
+}  // namespace parley

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What a node decides from its file and its directory before its kernel boots, and when it takes
+// other tables.
+#pragma once
+
+#include "apps/control/revision/revision.h"
+#include "apps/control/start/cluster_record.h"
+#include "core/kernel/node.h"
+
+namespace parley {
+
+/// The latest revision in these directories of nodes. Null: `parley apply` has never run there.
+Result<revision::SharedRevision> latest_revision(const std::vector<FilePath>& directories);
+/// The same for nodes that start together. Null: they may start from their file alone.
+Result<revision::SharedRevision> revision_to_start(const std::vector<FilePath>& directories);
+
+Result<Founding> founding_rule(bool allows_founding, bool is_forced);
+
+/// Whether the backends of all objects in the store can fill the gaps between intact records.
+/// Otherwise a damaged store is set aside.
+bool repairs_gaps_in(const Tables& tables, PrincipalId self, const std::string& store);
+
+/// Calls `give_up` for each replica whose rebuild the previous start has approved.
+Status begin_approved_rebuilds(const FilePath& directory, const Deployment& deployment,
+                               const std::function<Status(const ObjectEntry&)>& give_up);
+
+/// Removes the markers of deleted objects, whose names a new object may take.
+void forget_deleted_objects(const FilePath& directory, const ClusterRecord& record);
+/// Calls `erase` for each log that the revision has deleted, and then drops it from the record.
+Status erase_deleted_logs(const FilePath& directory, ClusterRecord& record,
+                          const std::function<Status(const ClusterRecord::Written&)>& erase);
+
+}  // namespace parley

@@ -1,0 +1,215 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/control/status/cluster_conditions.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <set>
+
+#include "apps/text/quantity.h"
+
+namespace parley::dashboard {
+namespace {
+
+constexpr std::size_t listed_names_max = 4;
+/// As in the alert ParleyCertificateExpiring.
+constexpr std::int64_t certificate_warning_days = 21;
+/// By then, the peers of a restarted node have reconnected and pinged it.
+constexpr std::uint64_t links_settle_seconds = 5;
+
+std::string listed(const std::vector<std::string>& names) {
+  std::string text;
+  for (std::size_t i = 0; i < std::min(names.size(), listed_names_max); ++i) {
+    text += (i == 0 ? "" : ", ") + names[i];
+  }
+  if (names.size() <= listed_names_max) return text;
+  return text + " and " + std::to_string(names.size() - listed_names_max) + " more";
+}
+
+/// Adds one condition for all of `names`, unless there are none.
+void add_listed(Conditions& out, ConditionKind kind, const char* before,
+                const std::vector<std::string>& names, const char* after = ".") {
+  if (!names.empty()) out.push_back({kind, "", before + listed(names) + after});
+}
+
+bool is_near_quota(const InstanceStatus& instance) {
+  return instance.quota_bytes > 0 && instance.quota_used_bytes > instance.quota_bytes / 10 * 9;
+}
+
+void warn_of_node(const std::string& node, const NodeReport& report, Conditions& out) {
+  for (const auto& [use, seconds] : report.certificate_seconds_left) {
+    const std::int64_t days = seconds / 86'400;
+    if (days >= certificate_warning_days) continue;
+    out.push_back(
+        {ConditionKind::CertificateExpiring, "",
+         fmt::format("The {} certificate of {} {}.", use, node,
+                     seconds <= 0 ? "has expired"
+                                  : "expires within " +
+                                        quantity(static_cast<std::size_t>(days) + 1, "day"))});
+  }
+  for (const BackupAge& backup : report.backups) {
+    if (backup.is_late)
+      out.push_back({ConditionKind::BackupLate, backup.object,
+                     fmt::format("The backup of {} on {} is overdue.", backup.object, node)});
+  }
+}
+
+void add_warnings(const ClusterStatus& status, Conditions& out) {
+  std::set<std::string> hashes;
+  std::set<std::string> versions;
+  const NodeReport* latest = nullptr;
+  for (const NodeStatus& node : status.nodes) {
+    if (!node.answers()) continue;
+    hashes.insert(node.report->config_hash);
+    versions.insert(node.report->version);
+    if (latest == nullptr || node.report->revision > latest->revision) latest = &*node.report;
+  }
+  if (latest != nullptr && !latest->change.empty()) {
+    out.push_back({ConditionKind::ChangeUnfinished, "",
+                   "Revision " + std::to_string(latest->revision) + ' ' + latest->change + '.'});
+  }
+  if (hashes.size() > 1)
+    out.push_back({ConditionKind::FilesDiffer, "", "The nodes run different deployment files."});
+  if (versions.size() > 1) {
+    out.push_back({ConditionKind::VersionsDiffer, "",
+                   "The nodes run different versions of Parley: " +
+                       listed({versions.begin(), versions.end()}) + "."});
+  }
+  for (const InstanceStatus& instance : status.instances) {
+    if (is_near_quota(instance)) {
+      out.push_back({ConditionKind::QuotaNear, instance.name,
+                     "Object " + instance.name + " uses over 90 percent of its memory quota."});
+    }
+    if (instance.comparison.outcome == "different" || instance.comparison.outcome == "suspect") {
+      out.push_back({ConditionKind::SnapshotsDiffer, instance.name,
+                     "Object " + instance.name + ": " + instance.comparison.summary + "."});
+    }
+  }
+  for (const NodeStatus& node : status.nodes) {
+    if (node.answers() && node.report) warn_of_node(node.name, *node.report, out);
+  }
+}
+
+void add_replica_faults(const ClusterStatus& status, Conditions& out) {
+  std::set<std::string> frozen;
+  for (const NodeStatus& node : status.nodes) {
+    if (!node.answers() || !node.report) continue;
+    for (const InstanceView& view : node.report->instances) {
+      if (!view.upgrade.empty() && frozen.insert(view.name).second)
+        out.push_back(
+            {ConditionKind::Frozen, view.name, "Frozen for an upgrade: " + view.name + "."});
+      if (view.has_conflict) {
+        out.push_back({ConditionKind::EntriesConflict, view.name,
+                       fmt::format("The entries of {} on {} contradict those of a peer.", view.name,
+                                   node.name)});
+      }
+    }
+  }
+  for (const InstanceStatus& instance : status.instances) {
+    if (instance.comparison.outcome != "different") continue;
+    out.push_back({ConditionKind::ReplicasDiffer, instance.name,
+                   "The replicas of " + instance.name + " differ."});
+  }
+}
+
+/// The faults that can leave every node ready.
+void add_redundancy_faults(const ClusterStatus& status, Conditions& out) {
+  std::map<std::string, const NodeReport*> running;
+  for (const NodeStatus& node : status.nodes) {
+    if (node.answers() && node.report && node.report->uptime_seconds >= links_settle_seconds)
+      running[node.name] = &*node.report;
+  }
+  std::set<std::string> cut;
+  for (const auto& [name, report] : running) {
+    for (const PeerLink& link : report->links) {
+      if (link.answers || !running.contains(link.peer)) continue;
+      cut.insert(std::min(name, link.peer) + " and " + std::max(name, link.peer));
+    }
+  }
+  add_listed(out, ConditionKind::LinkCut, "No working link between ", {cut.begin(), cut.end()});
+  for (const InstanceStatus& instance : status.instances) {
+    if (instance.vacancies == 0 || instance.is_spare()) continue;
+    out.push_back(
+        {ConditionKind::MemberMissing, instance.name,
+         "Object " + instance.name + " lacks " + quantity(instance.vacancies, "member") + "."});
+  }
+}
+
+/// The faults for which ready nodes turn clients or peers away.
+void add_service_faults(const ClusterStatus& status, Conditions& out) {
+  std::vector<std::string> expired;
+  bool has_refused = false;
+  for (const NodeStatus& node : status.nodes) {
+    if (!node.answers() || !node.report) continue;
+    has_refused = has_refused || node.report->refused_for_memory;
+    const auto has_expired = [](const auto& certificate) { return certificate.second <= 0; };
+    if (std::ranges::any_of(node.report->certificate_seconds_left, has_expired))
+      expired.push_back(node.name);
+  }
+  add_listed(out, ConditionKind::CertificateExpired, "A certificate has expired on ", expired);
+  for (const InstanceStatus& instance : status.instances) {
+    // A store stops growing just below its quota, so its size alone does not show that it is full.
+    // Nor does -OOM alone, which is also the reply to an oversized command.
+    if (!is_near_quota(instance) || instance.is_spare()) continue;
+    if (has_refused || instance.quota_used_bytes >= instance.quota_bytes) {
+      out.push_back({ConditionKind::QuotaFull, instance.name,
+                     "Object " + instance.name + " refuses writes at its memory quota."});
+    }
+  }
+}
+
+void add_node_faults(const ClusterStatus& status, Conditions& out) {
+  std::vector<std::string> silent;
+  std::vector<std::string> unready;
+  std::vector<std::string> damaged;
+  std::vector<std::string> outdated;
+  std::string refusal;  // The longest one names the most nodes.
+  for (const NodeStatus& node : status.nodes) {
+    if (!node.answers() || !node.report) {
+      silent.push_back(node.name);
+      continue;
+    }
+    if (node.state == NodeState::Unready) unready.push_back(node.name);
+    if (node.report->store_damaged) damaged.push_back(node.name);
+    if (node.report->revision_refused) outdated.push_back(node.name);
+    if (node.report->writes_refused_because.size() > refusal.size())
+      refusal = node.report->writes_refused_because;
+  }
+  add_listed(out, ConditionKind::NodeSilent, "No answer from ", silent);
+  add_listed(out, ConditionKind::NodeUnready, "Not ready: ", unready);
+  add_listed(out, ConditionKind::StoreDamaged, "A store is damaged on ", damaged);
+  add_listed(out, ConditionKind::RevisionRefused, "The revision cannot run on ", outdated);
+  if (!refusal.empty())
+    out.push_back({ConditionKind::DiskFull, "", "Out of space: " + refusal + "."});
+}
+
+void add_instance_faults(const ClusterStatus& status, Conditions& out) {
+  if (std::ranges::none_of(status.nodes, &NodeStatus::answers))
+    return out.push_back({ConditionKind::NotServed, "", "No node answers."});
+  std::vector<std::string> unavailable;
+  for (const InstanceStatus& instance : status.instances) {
+    if (!instance.available && !instance.is_spare()) unavailable.push_back(instance.name);
+  }
+  add_listed(out, ConditionKind::NotServed, "No node that answers can serve ", unavailable);
+}
+
+}  // namespace
+
+Conditions cluster_conditions(const ClusterStatus& status) {
+  Conditions conditions;
+  add_node_faults(status, conditions);
+  add_instance_faults(status, conditions);
+  add_replica_faults(status, conditions);
+  add_service_faults(status, conditions);
+  add_redundancy_faults(status, conditions);
+  add_warnings(status, conditions);
+  return conditions;
+}
+
+ConditionView view_of_condition(const Condition& condition, const std::string& node) {
+  const ConditionRule& rule = rule_of(condition.kind);
+  return {rule.name,          effect_name(rule.effect), node,
+          condition.instance, condition.detail,         rule.remedy};
+}
+
+}  // namespace parley::dashboard

@@ -1,0 +1,169 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/lab/cluster/simulated_process.h"
+
+#include "apps/assembly/reload_rules.h"
+#include "apps/control/backup/backup_monitor.h"
+#include "apps/control/start/node_start.h"
+
+namespace parley {
+namespace {
+
+constexpr Duration record_sync_max = 5ms;
+constexpr Duration loading_time_max = 50ms;
+constexpr Duration stop_step_pause = 2ms;
+constexpr Duration last_sync_wait = 1s;
+
+}  // namespace
+
+SimulatedProcess::SimulatedProcess(SimulatedCluster& cluster, PrincipalId node,
+                                   Installation installation)
+    : NodeEnvironment(*cluster.world().kernel(node), cluster.hosts().service(node)),
+      SimulatedLog(cluster, node),
+      installation_(std::move(installation)) {}
+
+Status SimulatedProcess::prepare(Boot& boot) {
+  storage_.on_boot(boot);
+  if (installation_.revision() != nullptr) stored_version_ = installation_.revision()->version;
+  return control_.prepare(boot);
+}
+
+void SimulatedProcess::start() {
+  control_.follow_kernel();
+  service().start(cluster_.hosts().quota());
+  if (const Status started = control_.start(); !started) shut_down(started.error());
+}
+
+void SimulatedProcess::stop(const SimulatedHosts::Task& end) {
+  after({}, [this, end] {
+    if (!control_.is_running()) return;
+    control_.begin_stop();
+    service().stop();
+    continue_stop(end, std::nullopt);
+  });
+}
+
+void SimulatedProcess::continue_stop(const SimulatedHosts::Task& end,
+                                     std::optional<Duration> left_at) {
+  if (left_at && (storage().is_idle || now() - *left_at > last_sync_wait)) {
+    control_.backups().stop();
+    storage_.drain();
+    return end();
+  }
+  if (!left_at && control_.leave()) {
+    control_.finish_stop();
+    left_at = now();
+  }
+  after(stop_step_pause, [this, end, left_at] { continue_stop(end, left_at); });
+}
+
+bool SimulatedProcess::restart() {
+  cluster_.stop(node_, true);
+  return true;
+}
+
+void SimulatedProcess::shut_down(const Error& reason) {
+  has_failed_ = true;
+  after({}, [&cluster = cluster_, node = node_, reason] { cluster.exit(node, reason); });
+}
+
+void SimulatedProcess::on_step(const NodeOutput& output) {
+  storage_.on_step(output);
+  for (const NodeOutput::Noted& noted : output.notes) {
+    const std::pair note{noted.instance, noted.note.declaration};
+    if (std::ranges::find(notes_, note) == notes_.end()) notes_.push_back(note);
+  }
+}
+
+bool SimulatedProcess::has_noted(InstanceId instance, std::string_view ending) const {
+  return std::ranges::any_of(notes_, [&](const auto& note) {
+    return note.first == instance && std::string_view{note.second->name}.ends_with(ending);
+  });
+}
+
+bool SimulatedProcess::is_linked(PrincipalId peer) const {
+  return cluster_.world().alive(cluster_.endpoint(node_).node_of(peer));
+}
+
+void SimulatedProcess::send(PrincipalId peer, const Frame& frame) {
+  const PrincipalId to = cluster_.endpoint(node_).node_of(peer);
+  const auto deliver = [&cluster = cluster_, from = node_, to, frame] {
+    const std::optional<PrincipalId> sender = cluster.link(from, to);
+    Bytes bytes;
+    append_frame(bytes, frame);
+    if (sender) cluster.control(to).on_frame(*sender, bytes);
+  };
+  if (!has_failed_) cluster_.hosts().send(node_, to, deliver);
+}
+
+StorageActivity SimulatedProcess::storage() const {
+  const Disk& store = cluster_.world().disk(node_);
+  const bool is_syncing = store.synced() != store.appended();
+  return {.syncs = store.synced(),
+          .is_syncing = is_syncing,
+          .is_idle = !is_syncing,
+          .has_failed = has_failed_};
+}
+
+/// A crash may come before the write, or between the write and its answer.
+void SimulatedProcess::write_aside(std::function<Status()> write, Done done) {
+  after(cluster_.draw_delay(record_sync_max), [this, write, done] {
+    after(cluster_.draw_delay(record_sync_max), [done, status = write()] { done(status); });
+    const revision::SharedRevision stored = *latest_revision({directory()});
+    if (stored != nullptr && std::exchange(stored_version_, stored->version) != stored->version)
+      cluster_.notify(&ClusterObserver::on_stored, node_, *stored);
+  });
+}
+
+void SimulatedProcess::adopt(revision::SharedRevision revision, bool check_only, Done done) {
+  after(cluster_.draw_delay(loading_time_max), [=, this] {
+    if (cluster_.world().paused_until(node_) >= cluster_.world().now())
+      return adopt(revision, check_only, done);
+    if (installation_.revision() == nullptr) {
+      if (const auto first = installation_.first_revision(); !first) return done(first.error());
+    }
+    done(take(revision, check_only));
+  });
+}
+
+Status SimulatedProcess::take(const revision::SharedRevision& revision, bool check_only) {
+  if (!control_.is_running() || has_failed_)
+    return Error{ErrorCode::Unavailable, "the node is stopping"};
+  const Result<DeploymentVersion> next = installation_.open(revision);
+  if (!next) return next.error();
+  const auto check = revision == nullptr ? check_reload : check_adoption;
+  Status status = check(cluster_.tables_of(node_), *next->tables, self());
+  if (status) status = installation_.claim(*next->tables, self(), check_only);
+  if (!status || check_only) return status;
+  Reload reload = next->reload_of(self());
+  reload.recovered = cluster_.world().disk(node_).recover();
+  std::erase_if(reload.recovered, [&](const auto& log) {
+    return log.first == guard_instance ? kernel().recovery_guard() != nullptr
+                                       : kernel().machine(log.first) != nullptr &&
+                                             kernel().suspension(log.first) == nullptr;
+  });
+  cluster_.follow(node_, *next);
+  if (status = control_.prepare(reload); !status) shut_down(status.error());
+  cluster_.world().reload(node_, reload);
+  control_.follow_kernel();
+  service().reload(cluster_.hosts().quota());
+  control_.follow_service();
+  cluster_.notify(&ClusterObserver::on_tables, node_);
+  // The next start erases what is left.
+  static_cast<void>(installation_.on_running(*next->tables, revision).ok());
+  return status;
+}
+
+void SimulatedProcess::plan(revision::SharedRevision current, Planning planning,
+                            bool /*will_apply*/, Planned done) {
+  after(cluster_.draw_delay(loading_time_max), [=, this] {
+    if (current == nullptr && installation_.revision() != nullptr)
+      return done(Error{ErrorCode::Unavailable, "the cluster has changed meanwhile"});
+    const Result<revision::Revision> from =
+        current == nullptr ? installation_.first_revision() : *current;
+    if (!from) return done(from.error());
+    done(planning(*from,
+                  [this](const revision::Document& each) { return installation_.read(each); }));
+  });
+}
+
+}  // namespace parley

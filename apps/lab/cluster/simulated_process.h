@@ -1,0 +1,72 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The environment of NodeControl in a simulation, for one incarnation of a node.
+#pragma once
+
+#include "apps/control/revision/revision_control.h"
+#include "apps/lab/cluster/installation.h"
+#include "apps/lab/cluster/modelled_storage.h"
+#include "apps/lab/cluster/simulated_log.h"
+
+namespace parley {
+
+class SimulatedProcess final : private NodeEnvironment,
+                               private SimulatedLog,
+                               private revision::RevisionLoader {
+ public:
+  /// Precondition: the node has its kernel, its service and its endpoint.
+  SimulatedProcess(SimulatedCluster& cluster, PrincipalId node, Installation installation);
+
+  Status prepare(Boot& boot);
+  void start();
+  Status reload() { return take(installation_.revision(), false); }
+  /// Calls `end`, which must end the process, once the node has stopped gracefully.
+  void stop(const SimulatedHosts::Task& end);
+  void on_step(const NodeOutput& output);
+  NodeControl& control() { return control_; }
+
+ private:
+  void after(Duration delay, SimulatedHosts::Task task) {
+    cluster_.hosts().schedule_on(node_, delay, std::move(task));
+  }
+  void continue_stop(const SimulatedHosts::Task& end, std::optional<Duration> left_at);
+  Status take(const revision::SharedRevision& revision, bool check_only);
+
+  Greeter& greeter() override { return cluster_.endpoint(node_).greeter(); }
+  void greet_again() override { cluster_.close_links(node_); }
+  // The modelled network has no buffers, and opens a link for its first frame.
+  void dial(const PrincipalSet& /*peers*/) override {}
+  void flush() override {}
+  bool is_linked(PrincipalId peer) const override;
+  void send(PrincipalId peer, const Frame& frame) override;
+  // All simulated nodes have matching keys, no certificates and no PluginObserver.
+  bool rejects(PrincipalId /*peer*/, InstanceId /*instance*/) const override { return false; }
+  void add_port_facts(dashboard::NodeReport& /*report*/) const override {}
+  void record_rejected_snapshot(InstanceId /*object*/) override {}
+  StorageActivity storage() const override;
+  FilePath directory() const override { return cluster_.machine(node_).directory(); }
+  ManagedDisk& disk() override { return storage_; }
+  StoreInspector& store_inspector() override { return storage_; }
+  BackupQueue& backup_queue() override { return storage_; }
+  RevisionLoader* revision_loader() override {
+    return cluster_.tables().sources().read ? this : nullptr;
+  }
+  bool has_noted(InstanceId instance, std::string_view ending) const override;
+  bool restart() override;
+  void shut_down(const Error& reason) override;
+
+  void write_aside(std::function<Status()> write, Done done) override;
+  void adopt(revision::SharedRevision revision, bool check_only, Done done) override;
+  void plan(revision::SharedRevision current, Planning planning, bool will_apply,
+            Planned done) override;
+  std::uint64_t memory_free_bytes() override { return 0; }
+
+  Installation installation_;
+  ModelledStorage storage_{cluster_, node_};
+  std::vector<std::pair<InstanceId, const NoteDeclaration*>> notes_;
+  std::uint64_t stored_version_ = 0;
+  bool has_failed_ = false;
+  NodeControl control_{*this};
+};
+
+}  // namespace parley

@@ -1,0 +1,98 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/control/repair/divergence_guard.h"
+#include "apps/lab/run/workloads.h"
+#include "core/kernel/log_entry.h"
+
+namespace parley {
+namespace {
+
+/// It knows a message by its words, as a person does, so a change of the advice changes the runs.
+class AdviceFollower final : public Workload {
+ public:
+  explicit AdviceFollower(RunContext& run) : run_(run) {}
+
+  void on_exited(PrincipalId node, const Error& reason) override {
+    run_.hosts.schedule(draw_up_to(prng_, 1s) / (run_.script == nullptr ? 8 : 1),
+                        [this, node, text = reason.message] {
+                          const std::optional<Error>& exit = run_.nodes.machine(node).exit;
+                          if (exit && exit->message == text) answer_exit(node, text);
+                        });
+  }
+
+  void on_logged(PrincipalId node, const std::string& message) override {
+    if (says(message, "restart it while its peers run")) {
+      later(node, [this, node] {
+        count(node, "restarted");
+        run_.nodes.stop(node, true);
+      });
+    } else if (says(message, "run `parley objects rebuild")) {
+      later(node, [this, node] {
+        DivergenceGuard& guard = run_.nodes.control(node).divergence();
+        for (const DivergenceGuard::Replica& replica : guard.replicas()) {
+          if (guard.rebuild(replica.id)) count(node, "rebuilt");
+        }
+      });
+    }
+  }
+
+ private:
+  static bool says(const std::string& message, std::string_view words) {
+    return message.find(words) != std::string::npos;
+  }
+
+  void later(PrincipalId node, SimulatedHosts::Task task) {
+    if (run_.world.alive(node))
+      run_.hosts.schedule_on(node, 100ms + draw_up_to(prng_, 1s), std::move(task));
+  }
+
+  void count(PrincipalId node, const std::string& what) {
+    ++run_.notes["advice_" + what];
+    run_.narrate(node, "operator: follows the advice (" + what + ')');
+  }
+
+  void answer_exit(PrincipalId node, const std::string& message) {
+    if (says(message, "--renew") && run_.is_applying) {
+      // The next change goes on without the node, and the object is renewed afterwards.
+      if (run_.latest.number == 0) return on_exited(node, {ErrorCode::Io, message});
+    } else if (says(message, "put it back")) {
+      if (run_.storage.put_back(node)) count(node, "directory_put_back");
+    } else if (says(message, "move the old data away") && !run_.storage.is_stray(node)) {
+      move_data_away(node, message);
+    }
+    run_.nodes.start(node);
+  }
+
+  void move_data_away(PrincipalId node, const std::string& message) {
+    count(node, "data_moved_away");
+    std::map<InstanceId, Recovered> logs = run_.world.disk(node).recover();
+    const auto is_stored = [&](const InstanceRoute& object) {
+      return last_of(logs[object.id]).value > 0;
+    };
+    if (!has_voted_.contains(node) || std::ranges::none_of(run_.objects(), is_stored) ||
+        run_.storage.losses().contains(node)) {
+      run_.world.disk(node) = Disk{true};
+    } else if (!run_.storage.wipe(node)) {
+      run_.violate(Violation{
+          "advice_keeps_data",
+          "node " + run_.name(node) +
+              ": expected no advice to discard an intact copy that the cluster may need, found: " +
+              message.substr(0, message.find('\n'))});
+    }
+  }
+
+  void on_durable(PrincipalId node, const NodeOutput& output) override {
+    if (!output.decides.empty()) has_voted_.insert(node);
+  }
+
+  RunContext& run_;
+  Prng prng_{run_.seed ^ 0x61647669};
+  PrincipalSet has_voted_;
+};
+
+}  // namespace
+
+std::unique_ptr<Workload> make_advice_follower(RunContext& run) {
+  return std::make_unique<AdviceFollower>(run);
+}
+
+}  // namespace parley

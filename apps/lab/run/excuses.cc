@@ -1,0 +1,108 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/lab/run/excuses.h"
+
+#include "apps/service/comparison/state_comparison.h"
+#include "core/kernel/recovery/guard.h"
+
+namespace parley {
+namespace {
+
+/// Whether the node votes, unaware of its loss, with a quorum that cannot know of it either.
+bool votes_unnoticed(const RunContext& run, PrincipalId node, const DiskLoss& loss,
+                     const InstanceRoute& object) {
+  const bool is_visible =
+      loss.found == DataLoss::Unbounded ||
+      (loss.found == DataLoss::LastAppend && object.on_data_loss != OnDataLoss::Refuse);
+  if (is_visible || loss.redundancy != Redundancy::Exceeded || !run.votes(node, object.id))
+    return false;
+  const Node& kernel = *run.world.kernel(node);
+  if (kernel.recovery_guard() != nullptr && kernel.recovery_guard()->loss()) return false;
+  const PrincipalSet members = kernel.membership(object.id)->members;
+  return members.contains(node) && (members - loss.witnesses).size() >= majority(members.size()) &&
+         (members & loss.witnesses & loss.in_reach).empty();
+}
+
+/// Whether a node with a sound disk has dropped a torn append, and still waits for its peers.
+bool waits_after_torn_append(const RunContext& run, const InstanceRoute& object) {
+  return std::ranges::any_of(
+      (object.hosts - run.storage.damaged()).members(), [&](PrincipalId node) {
+        return run.world.machine(node, object.id) != nullptr && !run.votes(node, object.id);
+      });
+}
+
+/// A rebuild needs a majority without its node, and so does the recovery of another member.
+bool cannot_spare_diverged_replica(const RunContext& run, const InstanceRoute& object) {
+  PrincipalSet suspended;
+  PrincipalSet recovering;
+  for (const PrincipalId node : run.nodes.running()) {
+    const Node& kernel = *run.world.kernel(node);
+    if (kernel.suspension(object.id) != nullptr) suspended.insert(node);
+    if (kernel.participation(object.id) == Participation::Recovering) recovering.insert(node);
+  }
+  if (!run.has_diverged || suspended.empty()) return false;
+  return !(recovering - suspended).empty() ||
+         run.storage.without(suspended.members().front()) != Redundancy::Enough;
+}
+
+/// A member that catches up may get its snapshot from a replica whose difference is not known yet.
+bool has_no_majority_state(const RunContext& run, const InstanceRoute& object) {
+  return run.has_diverged && std::ranges::any_of(run.nodes.running(), [&](PrincipalId node) {
+           const StateComparison* const comparison = run.hosts.service(node).comparison(object.id);
+           return comparison != nullptr &&
+                  comparison->result().outcome == ComparisonOutcome::Different &&
+                  comparison->result().minority.empty();
+         });
+}
+
+}  // namespace
+
+std::optional<Excuse> find_excuse(const RunContext& run) {
+  std::optional<Excuse> excuse;
+  for (const InstanceRoute& object : run.objects()) {
+    std::size_t last_appends = 0;
+    const std::size_t members = object.membership->members.size();
+    const bool has_master =
+        (run.current->backend_guarantees(*run.current->deployment.object(object.id)) &
+         PARLEY_GUARANTEE_NEEDS_CONFIGURATION) != 0;
+    if (has_no_majority_state(run, object))
+      excuse = {"a diverged state spread before it was found, and no majority agrees", false};
+    if (cannot_spare_diverged_replica(run, object))
+      excuse = {"a replica diverged, and the others were no intact majority", false};
+    for (const auto& [node, loss] : run.storage.losses()) {
+      if (!object.hosts.contains(node)) continue;
+      if (votes_unnoticed(run, node, loss, object))
+        return Excuse{"no node in reach could know of a loss", true};
+      if (loss.found == DataLoss::LastAppend && loss.redundancy == Redundancy::Exceeded &&
+          ++last_appends >= majority(members))
+        return Excuse{"a majority lost its last append, which looks like a power failure", true};
+      if (loss.redundancy == Redundancy::MayStop) {
+        excuse = {"a disk was lost while the members had shrunk or were changing", false};
+      } else if (loss.redundancy == Redundancy::Exceeded &&
+                 run.storage.losses().size() + majority(members) > members) {
+        excuse = {"more disks were damaged than the members tolerate", false};
+      } else if ((has_master || object.on_data_loss == OnDataLoss::Refuse) &&
+                 waits_after_torn_append(run, object)) {
+        excuse = {"a torn append met the loss of another disk", false};
+      }
+    }
+  }
+  return excuse;
+}
+
+void review_witnesses(const RunContext& run, const NetworkSetting& calm) {
+  World& world = run.world;
+  const NetworkSetting& now = world.network().setting;
+  const bool is_slow = now.loss > 0 || now.corrupt > 0 || now.delay_max > calm.delay_max ||
+                       world.network().is_limited() || world.has_slow_disks();
+  const auto answers = [&](PrincipalId node) {
+    return world.alive(node) && world.paused_until(node) <= world.now();
+  };
+  for (auto& [node, loss] : run.storage.losses()) {
+    for (const PrincipalId peer : loss.in_reach.members()) {
+      if (is_slow || !answers(peer) || !answers(node) || !run.nodes.are_connected(node, peer))
+        loss.in_reach.erase(peer);
+    }
+  }
+}
+
+}  // namespace parley

@@ -1,0 +1,91 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/checkers/refinement/refinement_watch.h"
+#include "apps/lab/run/workloads.h"
+
+namespace parley {
+namespace {
+
+class LogChecks final : public Workload {
+ public:
+  explicit LogChecks(RunContext& run) : run_(run), refinement_(run.tables) {
+    // The check would miss the events of a Byzantine member.
+    for (const InstanceRoute& route : run.tables.instances) {
+      if (run.script == nullptr && refinement_.of(route.id) != nullptr &&
+          !(route.hosts & run.faulty).empty())
+        checks_refinement_ = false;
+    }
+  }
+
+  void on_stored(PrincipalId /*node*/, const revision::Revision& /*revision*/) override {
+    refinement_.add(*run_.current);
+  }
+
+  /// Not when they leave the node, because what a node decided before a crash is in its state.
+  void on_durable(PrincipalId node, const NodeOutput& output) override {
+    if (!run_.disabled.empty() || run_.storage.is_stray(node)) return;
+    if (!output.notes.empty()) check_history(node, output.notes.back().instance);
+    for (const NodeOutput::Decided& decided : output.decides) {
+      ++run_.covered.decisions;
+      check_history(node, decided.instance);
+      run_.violate(run_.invariants.on_decide(node, decided));
+    }
+    if (!checks_refinement_ || run_.storage.must_refuse(node)) return;
+    for (const NodeOutput::Noted& noted : output.notes) {
+      if (refinement_.of(noted.instance) != nullptr) ++run_.covered.backend_events;
+    }
+    refinement_.on_decides(output.decides);
+    run_.violate(run_.storage.losses().contains(node)
+                     ? refinement_.on_notes(node, run_.storage.credible(node, output.notes))
+                     : refinement_.on_notes(node, output.notes));
+  }
+
+  void on_forged(PrincipalId node) override {
+    if (run_.faulty.contains(node)) return;
+    run_.report({"forged_frame",
+                 "node " + std::to_string(node.value) +
+                     ": expected a damaged frame to be dropped, found it delivered as authentic"});
+  }
+
+  void on_crashed(PrincipalId node) override {
+    run_.invariants.on_restart(node);
+    refinement_.on_restart(node);
+    std::erase_if(compared_, [&](const auto& each) { return each.first == node; });
+  }
+
+  void finish(RunReport& report) override {
+    if (comparisons_ > 0)
+      run_.add_checks(report, {{.name = "one_history", .evaluations = comparisons_, .unit = "id"}});
+  }
+
+ private:
+  void check_history(PrincipalId node, InstanceId instance) {
+    if (run_.current->deployment.object(instance) == nullptr ||
+        compared_.contains({node, instance}))
+      return;
+    const histories::HistoryState* const history = run_.history(node, instance);
+    if (history == nullptr) return;
+    compared_.emplace(node, instance);
+    ++comparisons_;
+    const auto [id, first] = ids_.try_emplace(instance, history->id, node).first->second;
+    if (id == history->id) return;
+    run_.violate(Violation{"one_history", "instance " + std::to_string(instance.value) +
+                                              ": expected the history of " + run_.name(first) +
+                                              ", found that " + run_.name(node) +
+                                              " has founded or joined a second one"});
+  }
+
+  RunContext& run_;
+  RefinementWatch refinement_;
+  bool checks_refinement_ = run_.simulator.options().refinement;
+  std::map<InstanceId, std::pair<std::uint64_t, PrincipalId>> ids_;
+  std::set<std::pair<PrincipalId, InstanceId>> compared_;
+  std::uint64_t comparisons_ = 0;
+};
+
+}  // namespace
+
+std::unique_ptr<Workload> make_log_checks(RunContext& run) {
+  return std::make_unique<LogChecks>(run);
+}
+
+}  // namespace parley

@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/lab/run/program_workload.h"
+
+namespace parley {
+
+ProgramChecks::Disabled ProgramWorkload::disabled_checks() const {
+  if (!run_.simulator.options().invariants) return {run_.disabled, run_.disabled};
+  return {run_.disabled,
+          run_.plan.expect_progress ? "" : "disabled by progress = false in the plan"};
+}
+
+void ProgramWorkload::begin() {
+  const Plan& plan = run_.plan;
+  std::vector<ProgramInput> inputs = run_.simulator.inputs().draw(prng_, plan.inputs);
+  if (plan.varies_inputs) checks_.thin_out(inputs, run_.seed);
+  for (const ProgramInput& input : inputs)
+    run_.hosts.schedule(draw_up_to(prng_, run_.ticks(plan.hurt_ticks)),
+                        [this, input] { give(input); });
+  trials_.begin(plan.inputs, run_.ticks(plan.hurt_ticks), plan.tick);
+}
+
+void ProgramWorkload::on_calm() {
+  checks_.on_healed(run_.ticks(run_.plan.progress_ticks));
+  keep_talking();
+}
+
+/// A component that joins may catch up only with what its application says.
+void ProgramWorkload::keep_talking() {
+  constexpr std::uint32_t ticks_between_inputs = 100;
+  if (run_.plan.inputs == 0 || is_run_done_()) return;
+  const std::vector<ProgramInput> more = run_.simulator.inputs().draw_callbacks(prng_, 1);
+  for (const ProgramInput& input : more) give(input);
+  if (!more.empty())
+    run_.hosts.schedule(run_.ticks(ticks_between_inputs), [this] { keep_talking(); });
+}
+
+/// No caller waits for the answer to such a request.
+void ProgramWorkload::give(const ProgramInput& input) {
+  if (!run_.world.alive(input.node)) return;
+  const RequestId request{(offered_++ << 32) | 0xFFFF'FFFF};
+  if (const ProgramTrials& checked = trials_.programs(); checked.judges(input.instance))
+    return checked.give(input.node, input.instance, input.port, to_bytes(input.arguments), {});
+  run_.world.submit(input.node, input.instance, request, input.port, input.arguments);
+}
+
+void ProgramWorkload::report_failure() {
+  if (std::optional<Violation> failure = checks_.violation()) run_.report(*std::move(failure));
+}
+
+void ProgramWorkload::on_booted(PrincipalId node) {
+  if (is_founder(node)) trials_.on_booted(node);
+}
+
+void ProgramWorkload::on_crashed(PrincipalId node) {
+  if (!is_founder(node) || run_.faulty.contains(node)) return;
+  hierarchies_.on_restart(node);
+  checks_.on_crashed(node);
+  report_failure();
+}
+
+void ProgramWorkload::on_step(PrincipalId node, const NodeInput& /*input*/,
+                              const std::vector<std::uint64_t>& /*chosen*/,
+                              const NodeOutput& /*output*/) {
+  if (is_watched(node))
+    checks_.on_step(node, run_.storage.must_refuse(node) || run_.storage.is_stray(node));
+}
+
+void ProgramWorkload::on_step_durable(PrincipalId node) {
+  if (!is_watched(node)) return;
+  checks_.on_step_durable(node);
+  report_failure();
+}
+
+void ProgramWorkload::on_notes(PrincipalId node, const std::vector<NodeOutput::Noted>& notes) {
+  if (!run_.storage.must_refuse(node)) run_.violate(checks_.undefined_in(node, notes));
+  trials_.on_notes(node, notes);
+  run_.violate(hierarchies_.on_notes(node, notes, run_.world.now()));
+}
+
+void ProgramWorkload::on_durable(PrincipalId node, const NodeOutput& output) {
+  if (!run_.storage.is_stray(node))
+    run_.violate(hierarchies_.on_durable(node, output, run_.world.now()));
+}
+
+void ProgramWorkload::on_released(PrincipalId node, const NodeOutput& output) {
+  trials_.on_released(node, output);
+  run_.violate(trials_.violation());
+  upcalls_.on_released(node, output.outputs);
+}
+
+void ProgramWorkload::on_alarm(std::uint64_t token) {
+  if (Alarm::of(token).owner != Alarm::Owner::Trials) return;
+  trials_.on_alarm(Alarm::of(token));
+  run_.violate(trials_.violation());
+}
+
+void ProgramWorkload::finish(RunReport& report) {
+  report_failure();
+  report.inputs_offered += offered_ + trials_.inputs_given() + upcalls_.inputs_given();
+  trials_.add_tallies(run_.disabled, report.checks);
+  checks_.add_tallies(report.checks);
+}
+
+}  // namespace parley

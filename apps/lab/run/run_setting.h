@@ -1,0 +1,21 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// What a seed draws about its cluster: the speed of its network and disks, and limits that are
+// small enough for a short run to compact logs, transfer snapshots and compare states.
+#pragma once
+
+#include "apps/lab/cluster/simulated_cluster.h"
+#include "apps/lab/simulate.h"
+
+namespace parley {
+
+/// Whether the plan has callers that are checked against the very bytes that are decided.
+bool has_submitters(const Simulator& simulator, const Plan& plan);
+/// Whether an operator or a fault acts on the cluster as a whole, or its nodes write backups.
+bool is_operated(const Simulator& simulator, const Plan& plan);
+
+/// `plan` is that of the run.
+SimulatedCluster::Setting draw_cluster(const Simulator& simulator, const Plan& plan,
+                                       std::uint64_t seed);
+
+}  // namespace parley

@@ -1,0 +1,24 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The workloads that a run needs only as such. The context outlives each.
+#pragma once
+
+#include "apps/lab/run/run_context.h"
+
+namespace parley {
+
+/// Checks what the nodes decide: agreement, one history for each object, and the ADO model.
+std::unique_ptr<Workload> make_log_checks(RunContext& run);
+/// The plan's callers of objects and DApps, and its Redis clients.
+std::unique_ptr<Workload> make_clients(RunContext& run);
+/// Rolls the settings of each reload through the nodes, one at a time in random order. A node that
+/// is down starts with them. `listener` may be null.
+std::unique_ptr<Workload> make_rollout(RunContext& run, StepListener* listener);
+/// Applies the files of the script, aims faults at their steps, and checks the handovers.
+std::unique_ptr<Workload> make_changes(RunContext& run);
+/// Does what the nodes' messages advise, and restarts a node that has exited.
+std::unique_ptr<Workload> make_advice_follower(RunContext& run);
+/// Checks that "healthy" is true, and that every condition clears in the end.
+std::unique_ptr<Workload> make_health_checks(RunContext& run);
+
+}  // namespace parley

@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Seeds of whole nodes, which must pass and must reach every coverage mark and condition.
+#include <gtest/gtest.h>
+
+#include <fstream>
+
+#include "apps/parley/campaign/plan_toml.h"
+#include "tests/sim/node/changing_cluster.h"
+
+namespace parley::node_coverage_test {
+namespace {
+
+using Names = std::vector<std::string>;
+
+/// These seeds need not reach them.
+constexpr auto rare_notes = std::to_array<std::string_view>({
+    // Simulated nodes have no certificates, one release, no file hashes and no `objects freeze`.
+    "condition_certificate_expired", "condition_certificate_expiring", "condition_versions_differ",
+    "condition_files_differ", "condition_frozen",
+    "condition_store_waiting",      // A modelled store never waits for room.
+    "condition_outside_hierarchy",  // These deployments have no hierarchy.
+    "condition_quota_full",
+    "condition_quota_near",          // Only Redis clients that are alone fill a store.
+    "condition_data_lost",           // The node exits within milliseconds.
+    "condition_backup_late",         // No fault lasts for so long.
+    "node_copy_evicted",             // It needs two large copies and too little memory for both.
+    "node_join_waits_for_revision",  // A peer must fail between its hint and its revision.
+});
+
+Plan node_plan() {
+  const std::string file = source_root() + "/tests/sim/node/plan.toml";
+  std::ifstream in{file};
+  return read_plan({file, {std::istreambuf_iterator<char>{in}, {}}}).plan.value();
+}
+
+/// One class, whose episodes may last until the nodes report them.
+Plan lasting(FaultClass fault) {
+  Plan plan = node_plan();
+  plan.has_operator = plan.swarm = false;
+  plan.hurt_ticks = 20'000;
+  plan.faults = {{.fault = fault, .every_ticks = 8'000, .lasts_ticks = {8'000, 40'000}}};
+  return plan;
+}
+
+void run_seeds(const Names& deployments, const Plan& plan, std::uint64_t seeds,
+               CampaignReport& report) {
+  const SimulatedDeployment lab =
+      changing_cluster(deployments, {.digest = false, .properties = false});
+  ASSERT_TRUE(lab.simulator->check(plan).ok());
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    const RunReport run = lab.simulator->run(plan, seed);
+    EXPECT_FALSE(run.violation) << ::testing::PrintToString(deployments) << ", seed " << seed
+                                << ": " << run.violation->message;
+    report.add(run);
+  }
+}
+
+TEST(NodeCoverageTest, AllWorkloadsTogetherPassAndReachEveryMark) {
+  using enum FaultClass;
+  CampaignReport report;
+  Plan plan = node_plan();
+  run_seeds({"node/three"}, plan, 40, report);
+  run_seeds({"node/chain"}, plan, 20, report);
+  for (const FaultClass fault : {FailingDisk, OneWayLink, BitRot, DivergedReplica})
+    run_seeds({"node/three"}, lasting(fault), fault == FailingDisk ? 24 : 8, report);
+  run_seeds({"apply/program"}, lasting(Wiped), 2, report);
+  // KnownFaultTest shows what these two do to a change.
+  std::erase_if(plan.faults, [](const FaultPlan& each) {
+    return each.fault == WrongFile || each.fault == WrongDirectory;
+  });
+  run_seeds({"node/three", "node/chain", "node/replaced", "node/three"}, plan, 12, report);
+  plan.swarm = false;
+  plan.faults = {{.fault = FailingDisk, .every_ticks = 1'000},
+                 {.fault = CrashRestart, .every_ticks = 4'000}};
+  run_seeds({"node/three", "node/three"}, plan, 6, report);
+  run_seeds({"node/three", "node/three"}, lasting(OneWayLink), 6, report);
+
+  Names marks = changing_cluster({"node/three"}).simulator->declared_notes(plan);
+  for (const std::string_view rare : rare_notes) EXPECT_EQ(std::erase(marks, rare), 1U) << rare;
+  std::erase_if(marks, [](const std::string& name) {
+    return !name.starts_with("node_") && !name.starts_with("condition_");
+  });
+  marks.insert(marks.end(), {"advice_directory_put_back", "apply_plugin_upgraded"});
+  EXPECT_EQ(report.never_reached(marks), Names{});
+  for (const std::string check :
+       {"linearizable", "redis_user_rules", "redis_invalidation", "restore_is_exact",
+        "healthy_is_true", "one_state_per_position", "copy_kept"}) {
+    const auto tally = std::ranges::find(report.checks, check, &CheckTally::name);
+    EXPECT_TRUE(tally != report.checks.end() && tally->evaluations > 0) << check;
+  }
+}
+
+TEST(NodeCoverageTest, DefaultSeedsCompactTransferAndCompareStates) {
+  CampaignReport report;
+  run_seeds({"../../configs/kv"}, default_plan(), 200, report);
+  EXPECT_EQ(report.never_reached({"multi_paxos_compacted", "ado_install", "node_states_compared"}),
+            Names{});
+}
+
+TEST(NodeCoverageTest, ARunWithEveryWorkloadRepeatsExactly) {
+  Deployment reloaded = changing_cluster({"node/program"}).simulator->tables().deployment;
+  ++reloaded.key_epoch;
+  const SimulatedDeployment lab =
+      changing_cluster({"node/program", "node/program"}, {.reloads = {reloaded}});
+  Plan plan = node_plan();
+  plan.swarm = false;
+  plan.faults.resize(2);
+  const RunReport run = lab.simulator->run(plan, 1);
+  EXPECT_FALSE(run.violation) << run.violation->message;
+  EXPECT_GT(run.inputs_offered, 0U);
+  EXPECT_TRUE(run.notes.contains("apply_plugin_upgraded"));
+  EXPECT_EQ(run.digest, lab.simulator->run(plan, 1).digest);
+}
+
+}  // namespace
+}  // namespace parley::node_coverage_test

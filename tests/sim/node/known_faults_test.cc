@@ -1,0 +1,111 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Faults of release 0.3.0 that random seeds must find. A row names only fault classes: each seed
+// draws the nodes, the times and the order. docs/testing/node-simulation.md describes the faults.
+#include <gtest/gtest.h>
+
+#include <iostream>
+#include <regex>
+
+#include "tests/sim/node/changing_cluster.h"
+
+namespace parley::known_faults_test {
+namespace {
+
+struct KnownFault {
+  std::string name;
+  std::vector<std::string> deployments;
+  std::vector<FaultClass> faults;
+  std::string violation;            ///< A pattern for the check's name and its message.
+  std::vector<std::string> events;  ///< The run's log must also have these, in this order.
+  std::uint32_t every_ticks = 6'000;
+};
+
+std::vector<KnownFault> known_faults() {
+  using enum FaultClass;
+  const std::string store = "apply/multi_paxos";
+  constexpr std::uint32_t seldom = 1'000'000;  // Most faults then come at the steps of a change.
+  return {
+      {"old_directory_erases_restored_cluster",
+       {store, store},
+       {WrongDirectory},
+       "^copy_kept",
+       {"from another cluster"}},
+      {"one_lost_disk_after_handover",
+       {store, store},
+       {Wiped, LongAbsence, PowerFailure},
+       "^one_history: instance [2-9]",
+       {"stays away", "is applied", "keeps 0 of"},
+       seldom},
+      {"grow_founds_second_store",
+       {"node/one", "node/three"},
+       {WrongFile, Partition},
+       "^one_history: instance 1",
+       {}},
+      {"node_down_while_peers_replaced",
+       {store, store, "apply/five_members", "apply/other_members"},
+       {LongAbsence},
+       "r3 runs an earlier revision",
+       {"r3: fault: it stays away", "has removed this node"},
+       seldom},
+      {"rebuilt_plugin_changes_result",
+       {"node/three", "node/chain"},
+       {RebuiltPlugin},
+       "^one_state_per_position",
+       {"is applied", "are rebuilt"}},
+      {"wiped_disk_and_torn_append",
+       {store},
+       {BeyondMinority, LongAbsence},
+       "^agreement",
+       {"stays away", "keeps 0 of", "shows damage", "voting again"}},
+      {"restarts_hide_rollback",
+       {"apply/program"},
+       {RolledBack, CrashRestart, Partition},
+       "votes with a damaged disk",
+       {}},
+      {"second_cluster_shares_backup",
+       {"node/three"},
+       {RestoreDrill},
+       "^restore_is_exact",
+       {"a second cluster starts"}},
+  };
+}
+
+bool shows(const RunReport& run, const KnownFault& fault) {
+  if (!run.violation || !std::regex_search(run.violation->invariant + ": " + run.violation->message,
+                                           std::regex{fault.violation}))
+    return false;
+  auto event = fault.events.begin();
+  for (const std::string& line : run.log) {
+    if (event != fault.events.end() && line.find(*event) != std::string::npos) ++event;
+  }
+  return event == fault.events.end();
+}
+
+class KnownFaultTest : public ::testing::TestWithParam<std::size_t> {};
+
+TEST_P(KnownFaultTest, IsFound) {
+  constexpr std::uint64_t seeds_max = 3'000;
+  const KnownFault fault = known_faults().at(GetParam());
+  // The check of the ADO model would end some runs before a client could see the damage.
+  const SimulatedDeployment lab = changing_cluster(
+      fault.deployments,
+      {.refinement = false, .digest = false, .properties = false, .keeps_log = true});
+  Plan plan{.hurt_ticks = 10'000, .progress_ticks = 30'000, .swarm = false};
+  plan.workloads = {{.asking = Asking::Call, .object = "kv", .methods = {}, .clients = 2}};
+  for (const FaultClass each : fault.faults)
+    plan.faults.push_back(
+        {.fault = each, .every_ticks = fault.every_ticks, .lasts_ticks = {10, 3'000}});
+  ASSERT_TRUE(lab.simulator->check(plan).ok());
+  std::uint64_t seed = 1;
+  while (seed <= seeds_max && !shows(lab.simulator->run(plan, seed), fault)) ++seed;
+  ASSERT_LE(seed, seeds_max);
+  std::cout << fault.name << ": found at seed " << seed << '\n';
+}
+
+INSTANTIATE_TEST_SUITE_P(Release, KnownFaultTest,
+                         ::testing::Range<std::size_t>(0, known_faults().size()),
+                         [](const auto& row) { return known_faults().at(row.param).name; });
+
+}  // namespace
+}  // namespace parley::known_faults_test
