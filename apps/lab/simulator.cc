@@ -129,7 +129,8 @@ Status check_operator(const Plan& plan, const Deployment& deployment,
   if (deployment.objects.empty() ||
       (plan.has_operator && std::ranges::any_of(deployment.objects, &ObjectEntry::is_byzantine)) ||
       plan.byzantine.is_active()) {
-    return refuse("a deployment with an object, and no Byzantine backend or node");
+    return refuse(std::string{"a deployment with an object, and no Byzantine "} +
+                  (plan.has_operator ? "backend or node" : "node"));
   }
   if (crashable.size() < deployment.principals.size() ||
       !Network::tells_links_apart(static_cast<std::uint32_t>(crashable.size()))) {

@@ -15,7 +15,6 @@ constexpr Duration stall_max = 8s;
 
 void ClusterFaults::inject(FaultClass fault, PrincipalId node, Duration length) {
   if (episodes_.contains(fault) || !run_.simulator.suffers(fault)) return;
-  const bool is_first = happened_.insert(fault).second;
   switch (fault) {
     case FaultClass::FailingDisk:
       return fail_disk(node, length);
@@ -30,7 +29,8 @@ void ClusterFaults::inject(FaultClass fault, PrincipalId node, Duration length) 
     case FaultClass::RebuiltPlugin:
       return rebuild_plugin(node);
     case FaultClass::RestoreDrill:
-      if (!is_first) return;
+      if (injected_.contains(fault)) return;
+      ++injected_[fault];
       run_.narrate(node, "fault: a second cluster starts with the same backup directory");
       run_other_cluster(run_, {.seed = prng_.next(), .shares_backups = true});
       return;
@@ -52,6 +52,10 @@ void ClusterFaults::end_after(FaultClass fault, Duration length, const Simulated
 void ClusterFaults::cut_power(FaultClass fault, Duration length) {
   constexpr std::array damages{FaultClass::Wiped, FaultClass::RolledBack,
                                FaultClass::TruncatedFile};
+  // A cluster that never gets to commit has nothing to lose.
+  if (run_.world.now() < next_power_cut_) return;
+  next_power_cut_ = run_.world.now() + draw_up_to(prng_, 600ms);
+  ++injected_[fault];
   for (const PrincipalId node : run_.nodes.running()) {
     if (fault == FaultClass::BeyondMinority && prng_.below(4) == 0) continue;
     run_.nodes.hold(node, true);
@@ -76,6 +80,7 @@ void ClusterFaults::fail_disk(PrincipalId node, Duration length) {
   };
   const auto kind = static_cast<Kind>(prng_.below(texts.size()));
   run_.narrate(node, std::string{"fault: "} + texts.at(kind));
+  ++injected_[FaultClass::FailingDisk];
   set(kind);
   if (kind == Hung) run_.world.hang_disk(node, run_.world.now() + length);
   end_after(FaultClass::FailingDisk, length, [set] { set(Sound); });
@@ -106,6 +111,7 @@ void ClusterFaults::diverge(PrincipalId node) {
     state[place + canary.size() - 1] ^= 1;
     // NOLINTNEXTLINE(*-const-cast): that is the fault.
     if (!const_cast<Object*>(replica)->restore(state)) continue;
+    ++injected_[FaultClass::DivergedReplica];
     run_.has_diverged = true;
     run_.hosts.expect_differences();
     run_.narrate(node, "fault: its replica of " + object.name + " changes in memory");
@@ -115,6 +121,7 @@ void ClusterFaults::diverge(PrincipalId node) {
 void ClusterFaults::stay_away(PrincipalId node, Duration length) {
   run_.narrate(node, "fault: it stays away");
   run_.nodes.hold(node, true);
+  ++injected_[FaultClass::LongAbsence];
   run_.absent.insert(node);
   progressed_at_ = run_.world.now();
   end_after(FaultClass::LongAbsence, length, [this, node] { return_after_changes(node); });
@@ -137,6 +144,7 @@ void ClusterFaults::misplace_file(PrincipalId node, Duration length) {
   const std::vector<std::string>& documents = run_.nodes.tables().sources().documents;
   const std::size_t own = std::exchange(machine.files.document,
                                         prng_.below(std::max<std::size_t>(documents.size(), 1)));
+  ++injected_[FaultClass::WrongFile];
   machine.lacks_file = machine.files.document == own;
   run_.narrate(node, "fault: its file is " +
                          (machine.lacks_file ? "missing" : documents[machine.files.document]));
@@ -196,7 +204,7 @@ void ClusterFaults::mount_other_cluster(PrincipalId node, Duration length, bool 
 }
 
 void ClusterFaults::mount(PrincipalId node, Disk disk, Duration length) {
-  ++strays_;
+  ++injected_[FaultClass::WrongDirectory];
   run_.storage.mount_foreign(node, std::move(disk));
   run_.nodes.start(node);
   end_after(FaultClass::WrongDirectory, length, [this, node] {
@@ -210,6 +218,7 @@ void ClusterFaults::mount(PrincipalId node, Disk disk, Duration length) {
 void ClusterFaults::rebuild_plugin(PrincipalId node) {
   for (PrincipalId each{0}; each.value < run_.world.nodes_count(); ++each.value)
     run_.nodes.machine(each).files.build.is_altered = true;
+  ++injected_[FaultClass::RebuiltPlugin];
   run_.narrate(node, "fault: the plugins are rebuilt under the same version");
   run_.nodes.stop(node, true);
 }
@@ -233,9 +242,16 @@ void ClusterFaults::on_step_durable(PrincipalId node) {
 }
 
 void ClusterFaults::finish(RunReport& report) {
+  for (const FaultClass fault : std::set<FaultClass>{report.faults.begin(), report.faults.end()}) {
+    if (!is_cluster_fault(fault)) continue;
+    report.checks.push_back({.name = "under " + std::string{name_of(fault)},
+                             .evaluations = injected_[fault],
+                             .unit = "fault",
+                             .why_not = "no run had a node that could suffer it"});
+  }
   if (!run_.plan.has_operator && !run_.plan.has(FaultClass::WrongDirectory)) return;
   run_.add_checks(report, {{.name = "stray_excluded",
-                            .evaluations = strays_,
+                            .evaluations = injected_[FaultClass::WrongDirectory],
                             .unit = "node",
                             .why_not = "no node ran on another cluster's directory"}});
 }

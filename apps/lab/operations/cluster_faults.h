@@ -41,11 +41,11 @@ class ClusterFaults final : public Workload {
   RunContext& run_;
   Prng prng_{run_.seed ^ 0x6D697374};
   std::multiset<FaultClass> episodes_;
-  std::set<FaultClass> happened_;
+  std::map<FaultClass, std::uint64_t> injected_;
   std::map<bool, std::vector<Disk>>
       other_disks_;  ///< By whether that cluster has applied the files.
   Duration progressed_at_{};
-  std::uint64_t strays_ = 0;
+  Duration next_power_cut_ = draw_up_to(prng_, 1s);
 };
 
 }  // namespace parley::operations

@@ -4,7 +4,7 @@
 #include <set>
 
 #include "apps/lab/operations/restore_check.h"
-#include "apps/service/backup/backup_settings.h"
+#include "apps/lab/run/run_setting.h"
 #include "core/kernel/recovery/guard.h"
 #include "core/kernel/recovery/history_exchange.h"
 
@@ -99,10 +99,7 @@ std::string FinalStates::unsettled() const {
     if (run_.has_diverged && count_states(object) > 1)
       return " the rebuild of a replica of " + object.name;
   }
-  const auto& backup = run_.tables.deployment.backup;
-  const bool is_due =
-      backup != nullptr && 4 * backup->interval < run_.ticks(run_.plan.progress_ticks);
-  return is_due ? outdated_backups(run_, calm_at_.value_or(Duration{})) : "";
+  return outdated_backups(run_, calm_at_.value_or(Duration{}));
 }
 
 std::size_t FinalStates::count_states(const InstanceRoute& object) const {
@@ -147,7 +144,7 @@ void FinalStates::finish(RunReport& report) {
                             .why_not = "no backend showed the replicas of two members"}});
   if (!digests_.empty())
     run_.add_checks(report, {{.name = "one_state_per_position", .evaluations = digests_.size()}});
-  if (run_.tables.deployment.backup != nullptr)
+  if (backup_settings_of(run_.simulator) != nullptr)
     run_.add_checks(report, {check_restores(run_, markers_, prng_)});
 }
 

@@ -28,7 +28,7 @@ class HealthChecks final : public Workload {
     run_.add_checks(report, {{.name = "healthy_is_true",
                               .evaluations = verdicts_,
                               .unit = "verdict",
-                              .why_not = "no node called the cluster healthy"}});
+                              .why_not = "no leader called the cluster healthy"}});
   }
 
  private:
@@ -46,7 +46,6 @@ class HealthChecks final : public Workload {
     }
     is_healthy_ = status.health >= dashboard::ClusterHealth::Partial;
     if (status.health != dashboard::ClusterHealth::Healthy) return;
-    ++verdicts_;
     if (const std::string fault = fault_of_cluster(*observer); !fault.empty())
       run_.violate(Violation{"healthy_is_true", "expected " + run_.name(*observer) +
                                                     " not to call the cluster healthy, because " +
@@ -71,7 +70,7 @@ class HealthChecks final : public Workload {
   }
 
   /// By the kernels, the disks and the operator's file. Empty: there is none.
-  std::string fault_of_cluster(PrincipalId observer) const {
+  std::string fault_of_cluster(PrincipalId observer) {
     const Deployment& deployment = run_.nodes.tables_of(observer).deployment;
     for (const ObjectEntry& object : deployment.objects) {
       // During a change, nodes start and stop instances at different times.
@@ -81,6 +80,7 @@ class HealthChecks final : public Workload {
       const PrincipalSet members =
           run_.world.kernel(observer)->membership(object.instance)->members;
       if (!run_.status(observer, object.instance).leads) continue;
+      ++verdicts_;
       for (const PrincipalId member : (members - run_.faulty).members()) {
         if (!run_.votes(member, object.instance) || run_.storage.is_stray(member))
           return run_.name(member) + " does not vote in " + object.name;

@@ -3,21 +3,30 @@
 
 #include "apps/control/backup/backup_monitor.h"
 #include "apps/control/backup/backup_replay.h"
-#include "apps/service/resp_settings.h"
+#include "apps/lab/run/run_setting.h"
 
 namespace parley::operations {
 namespace {
 
 constexpr int restores_per_span = 4;
+/// A backup dates a write by when its own replica applies it.
+constexpr Duration restore_time_error_max = 500ms;
 
 std::string fault_of_restore(const RunContext& run, MarkerWrites& markers,
                              const ObjectEntry& object, const RestoredState& restored) {
   const Duration time = static_cast<std::int64_t>(restored.time_ms) * 1ms;
-  const Duration skew = 2 * resp_of(run.tables.deployment).clock_skew_max;
+  const std::vector<MarkerWrites::Marker>& written = markers.acknowledged(object);
   const std::vector<bool> present = markers.find_in(object, *restored.state);
+  // Whatever its time, a state has every write that was acknowledged before its latest one began.
+  const bool knows_time = !run.plan.has(FaultClass::WallClockJump);
+  Duration complete_to = knows_time ? time - restore_time_error_max : Duration{};
   for (std::size_t i = 0; i < present.size(); ++i) {
-    const MarkerWrites::Marker& marker = markers.acknowledged(object)[i];
-    if (present[i] ? marker.sent_at < time + skew : marker.acknowledged_at > time - skew) continue;
+    if (present[i]) complete_to = std::max(complete_to, written[i].sent_at);
+  }
+  for (std::size_t i = 0; i < present.size(); ++i) {
+    const MarkerWrites::Marker& marker = written[i];
+    const bool may_be_present = !knows_time || marker.sent_at < time + restore_time_error_max;
+    if (present[i] ? may_be_present : marker.acknowledged_at >= complete_to) continue;
     return "the copy of " + restored.node +
            (present[i] ? " has the later key " : " lacks the acknowledged key ") + marker.key;
   }
@@ -30,7 +39,10 @@ CheckTally check_restores(const RunContext& run, MarkerWrites& markers, Prng& pr
   CheckTally tally{.name = "restore_is_exact",
                    .unit = "restore",
                    .why_not = "no backup covered a time with a write of `set KEY VALUE`"};
-  const FilePath root = run.nodes.machine({}).backups.at(run.tables.deployment.backup->directory);
+  if (run.plan.has(FaultClass::WallClockJump))
+    tally.remarks["only the order of the writes was checked, because a wall clock was wrong"] = 1;
+  const FilePath root =
+      run.nodes.machine({}).backups.at(backup_settings_of(run.simulator)->directory);
   for (const ObjectEntry& object : run.current->deployment.objects) {
     if (markers.acknowledged(object).empty()) continue;
     std::vector<BackupSeries> all = find_backup_series(root / object.name);
@@ -63,8 +75,10 @@ CheckTally check_restores(const RunContext& run, MarkerWrites& markers, Prng& pr
 std::string outdated_backups(const RunContext& run, Duration time) {
   std::map<std::string, std::uint64_t> latest_ms;
   for (const PrincipalId node : run.nodes.running()) {
-    for (const auto& [name, source] :
-         backup_sources(run.hosts.service(node), *run.tables.deployment.backup)) {
+    const auto& settings = run.nodes.tables_of(node).deployment.backup;
+    if (settings == nullptr || 4 * settings->interval >= run.ticks(run.plan.progress_ticks))
+      continue;
+    for (const auto& [name, source] : backup_sources(run.hosts.service(node), *settings)) {
       // Without probes, an idle Byzantine replica cannot tell that it is current.
       if (source.state == nullptr || source.entry->is_byzantine()) continue;
       const auto& backups = run.nodes.control(node).backups().backups();

@@ -70,13 +70,17 @@ std::optional<Excuse> find_excuse(const RunContext& run) {
       excuse = {"a replica diverged, and the others were no intact majority", false};
     for (const auto& [node, loss] : run.storage.losses()) {
       if (!object.hosts.contains(node)) continue;
+      // Every peer could have told it, so another member's trouble is no excuse.
+      if (loss.redundancy == Redundancy::Enough && run.script == nullptr &&
+          run.storage.must_refuse(node) && run.votes(node, object.id))
+        return std::nullopt;
       if (votes_unnoticed(run, node, loss, object))
         return Excuse{"no node in reach could know of a loss", true};
       if (loss.found == DataLoss::LastAppend && loss.redundancy == Redundancy::Exceeded &&
           ++last_appends >= majority(members))
         return Excuse{"a majority lost its last append, which looks like a power failure", true};
       if (loss.redundancy == Redundancy::MayStop) {
-        excuse = {"a disk was lost while the members had shrunk or were changing", false};
+        excuse = {"a disk was lost while the members were too few or changing", false};
       } else if (loss.redundancy == Redundancy::Exceeded &&
                  run.storage.losses().size() + majority(members) > members) {
         excuse = {"more disks were damaged than the members tolerate", false};

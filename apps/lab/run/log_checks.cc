@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/checkers/refinement/refinement_watch.h"
 #include "apps/lab/run/workloads.h"
+#include "core/kernel/log_entry.h"
 
 namespace parley {
 namespace {
@@ -26,8 +27,14 @@ class LogChecks final : public Workload {
     if (!output.notes.empty()) check_history(node, output.notes.back().instance);
     for (const NodeOutput::Decided& decided : output.decides) {
       ++run_.covered.decisions;
+      if (run_.plan.has(FaultClass::BeyondMinority)) copies_.emplace(node, decided.instance);
       check_history(node, decided.instance);
       run_.violate(run_.invariants.on_decide(node, decided));
+    }
+    // The model has no event for a rollback that the node is never told of.
+    for (const auto& [damaged, loss] : run_.storage.losses()) {
+      if (loss.found == DataLoss::None && loss.redundancy == Redundancy::Exceeded)
+        checks_refinement_ = false;
     }
     if (!checks_refinement_ || run_.storage.must_refuse(node)) return;
     for (const NodeOutput::Noted& noted : output.notes) {
@@ -46,6 +53,11 @@ class LogChecks final : public Workload {
                      ": expected a damaged frame to be dropped, found it delivered as authentic"});
   }
 
+  void on_booted(PrincipalId node) override {
+    if (run_.storage.losses().contains(node))
+      std::erase_if(copies_, [&](const auto& each) { return each.first == node; });
+  }
+
   void on_crashed(PrincipalId node) override {
     run_.invariants.on_restart(node);
     refinement_.on_restart(node);
@@ -53,11 +65,28 @@ class LogChecks final : public Workload {
   }
 
   void finish(RunReport& report) override {
+    if (run_.plan.has(FaultClass::BeyondMinority)) run_.add_checks(report, {check_survivors()});
     if (comparisons_ > 0)
       run_.add_checks(report, {{.name = "one_history", .evaluations = comparisons_, .unit = "id"}});
   }
 
  private:
+  /// Also a store that has stopped must keep the logs that no fault has touched.
+  CheckTally check_survivors() const {
+    CheckTally tally{.name = "survivors_kept", .unit = "log", .why_not = "no log survived"};
+    for (const auto& [node, instance] : copies_) {
+      const InstanceRoute* const route = run_.current->instance(instance);
+      if (route == nullptr || !route->membership->members.contains(node) ||
+          run_.storage.losses().contains(node) || run_.storage.is_stray(node))
+        continue;
+      ++tally.evaluations;
+      if (last_of(run_.world.disk(node).recover()[instance]).value > 0) continue;
+      run_.violate(Violation{
+          tally.name, route->name + ": expected the log of " + run_.name(node) + ", found none"});
+    }
+    return tally;
+  }
+
   void check_history(PrincipalId node, InstanceId instance) {
     if (run_.current->deployment.object(instance) == nullptr ||
         compared_.contains({node, instance}))
@@ -79,6 +108,7 @@ class LogChecks final : public Workload {
   bool checks_refinement_ = run_.simulator.options().refinement;
   std::map<InstanceId, std::pair<std::uint64_t, PrincipalId>> ids_;
   std::set<std::pair<PrincipalId, InstanceId>> compared_;
+  std::set<std::pair<PrincipalId, InstanceId>> copies_;
   std::uint64_t comparisons_ = 0;
 };
 

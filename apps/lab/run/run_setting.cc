@@ -69,9 +69,16 @@ bool has_submitters(const Simulator& simulator, const Plan& plan) {
          });
 }
 
+const BackupSettings* backup_settings_of(const Simulator& simulator) {
+  const BackupSettings* found = nullptr;
+  for (const DeploymentVersion& each : simulator.sources().settings) {
+    if (const auto& backup = each.tables->deployment.backup) found = backup.get();
+  }
+  return found;
+}
+
 bool is_operated(const Simulator& simulator, const Plan& plan) {
-  return plan.has_operator || plan.has_cluster_faults() ||
-         simulator.tables().deployment.backup != nullptr;
+  return plan.has_operator || plan.has_cluster_faults() || backup_settings_of(simulator) != nullptr;
 }
 
 SimulatedCluster::Setting draw_cluster(const Simulator& simulator, const Plan& plan,

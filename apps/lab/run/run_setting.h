@@ -11,6 +11,8 @@ namespace parley {
 
 /// Whether the plan has callers that are checked against the very bytes that are decided.
 bool has_submitters(const Simulator& simulator, const Plan& plan);
+/// Those of the last reload that has any. Null: the nodes write no backups.
+const BackupSettings* backup_settings_of(const Simulator& simulator);
 /// Whether an operator or a fault acts on the cluster as a whole, or its nodes write backups.
 bool is_operated(const Simulator& simulator, const Plan& plan);
 

@@ -213,9 +213,12 @@ Redundancy StorageFaults::without(PrincipalId node) const {
   const auto keeps_quorum = [&](const InstanceRoute* route) {
     return losses_.size() + 1 < majority(route->membership->members.size());
   };
-  return std::ranges::all_of(recovery::guarded_objects(tables_of(node), node), keeps_quorum)
-             ? Redundancy::Enough
-             : Redundancy::Exceeded;
+  const auto is_pair = [](const InstanceRoute* route) {
+    return route->membership->members.size() == 2;
+  };
+  const auto objects = recovery::guarded_objects(tables_of(node), node);
+  if (!std::ranges::all_of(objects, keeps_quorum)) return Redundancy::Exceeded;
+  return std::ranges::any_of(objects, is_pair) ? Redundancy::MayStop : Redundancy::Enough;
 }
 
 bool StorageFaults::exceeds_byzantine_bound(PrincipalId node) const {

@@ -91,7 +91,7 @@ std::vector<CheckTally> built_in_checks(const Simulator& simulator, const Plan& 
     add("progress_after_heal", covered.is_healed && is_awaited && covered.excuse.empty() ? 1 : 0,
         "run",
         covered.excuse.empty() ? "no run had a caller to wait for after the faults were healed"
-                               : covered.excuse.c_str());
+                               : "no run ended without an excuse");
     if (!covered.excuse.empty()) checks.back().remarks[covered.excuse] = 1;
   }
   return checks;

@@ -27,19 +27,23 @@ void write_identity(JsonWriter& json, const CheckTally& check) {
   json.key("instance").text(check.instance).key("name").text(check.name);
 }
 
+void write_remarks(JsonWriter& json, const CheckTally& check) {
+  json.key("remarks").begin_object();
+  for (const auto& [remark, runs] : check.remarks) json.key(remark).number(runs);
+  json.end_object();
+}
+
 }  // namespace
 
 std::string checks_text(const std::vector<CheckTally>& checks) {
   std::string made;
   std::string omitted;
   for (const CheckTally& check : checks) {
-    if (check.evaluations == 0) {
-      omitted += fmt::format("  {}: {}\n", title_of(check), check.why_not);
-      continue;
-    }
-    made += fmt::format("  {}: {}\n", title_of(check), coverage_text(check));
+    std::string& text = check.evaluations == 0 ? omitted : made;
+    text += fmt::format("  {}: {}\n", title_of(check),
+                        check.evaluations == 0 ? check.why_not : coverage_text(check));
     for (const auto& [remark, runs] : check.remarks) {
-      made += fmt::format("    in {}: {}\n", count_text(runs, "run"), remark);
+      text += fmt::format("    in {}: {}\n", count_text(runs, "run"), remark);
     }
   }
   return (made.empty() ? "checked: nothing\n" : "checked:\n" + made) +
@@ -57,15 +61,15 @@ void write_checks(JsonWriter& json, const std::vector<CheckTally>& checks) {
     }
     if (check.kind == CheckKind::Invariant) json.key("excused").number(check.excused);
     json.key("runs_undecided").number(check.runs_undecided);
-    json.key("remarks").begin_object();
-    for (const auto& [remark, runs] : check.remarks) json.key(remark).number(runs);
-    json.end_object().end_object();
+    write_remarks(json, check);
+    json.end_object();
   }
   json.end_array().key("not_checked").begin_array();
   for (const CheckTally& check : checks) {
     if (check.evaluations > 0) continue;
     write_identity(json.begin_object(), check);
     json.key("reason").text(check.why_not);
+    if (!check.remarks.empty()) write_remarks(json, check);
     json.key("runs_undecided").number(check.runs_undecided).end_object();
   }
   json.end_array();

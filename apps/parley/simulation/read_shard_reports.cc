@@ -129,6 +129,7 @@ class ShardReportReader {
       if (json.contains("excused")) check.excused = count(json.at("excused"));
     } else {
       json.at("reason").get_to(check.why_not);
+      if (json.contains("remarks")) json.at("remarks").get_to(check.remarks);
     }
     check.runs_undecided = count(json.at("runs_undecided"));
     outcome_.report.checks.push_back(std::move(check));

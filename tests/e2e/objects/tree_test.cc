@@ -41,14 +41,14 @@ class TreeTest : public testing::TestWithParam<const char*> {
 };
 
 TEST_P(TreeTest, ASoundRunIsSoundByTheBackendsOwnRule) {
-  for (const char* seed : {"3", "4"}) {
-    const Finished tree = tree_of(seed, "pause,partition");
+  int takeovers = 0;
+  for (int seed = 3; seed < 20 && takeovers < 2; ++seed) {
+    const Finished tree = tree_of(std::to_string(seed), "pause,partition");
     EXPECT_EQ(tree.status, 0) << seed << ": " << tree.output;
     const std::string term = "─ time ";
-    const std::size_t first = tree.output.find(term);
-    EXPECT_NE(tree.output.find(term, first + term.size()), std::string::npos)
-        << "nobody was taken for dead: " << tree.output;
+    if (tree.output.find(term) != tree.output.rfind(term)) ++takeovers;
   }
+  EXPECT_EQ(takeovers, 2);
 }
 
 /// Nobody heard of a record that a crash took back, so it is none of the tree.

@@ -146,9 +146,10 @@ TEST(RedisWorkloadTest, AGatewayThatBelievesTheEventsOfOneReplicaIsFound) {
   for (const char* deployment : {"byzantine/pbft.toml", "byzantine/hotstuff.toml"}) {
     const CampaignReport mutant =
         run_seeds(deployment, plan, 100, ServiceMutation::TrustsOneReplica);
-    // The event that the replica leaves out may be a message or a signal.
+    // The event that the replica leaves out may be a message, a signal or an invalidation.
     const std::string found = first_violation(mutant);
-    EXPECT_TRUE(found.starts_with("redis_message_order") || found.starts_with("redis_wake_up"))
+    EXPECT_TRUE(found.starts_with("redis_message_order") || found.starts_with("redis_wake_up") ||
+                found.starts_with("redis_invalidation"))
         << found;
     std::cout << first_violation(mutant) << '\n';
     EXPECT_EQ(first_violation(run_seeds(deployment, plan, mutant.runs)), "") << deployment;
