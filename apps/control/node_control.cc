@@ -70,6 +70,7 @@ Status NodeControl::start() {
 }
 
 Status NodeControl::prepare(const Reload& next) {
+  is_reloading_ = true;
   const Result<bool> has_new_code = codes_->follow_tables(next);
   if (!has_new_code) return has_new_code.error();
   environment_.greeter().set_extensions(codes_->announcement());
@@ -85,6 +86,7 @@ void NodeControl::follow_service() {
   PARLEY_ASSERT(disk_ != nullptr);
   disk_->supervisor().follow_instances();
   divergence_->follow_instances();
+  is_reloading_ = false;
 }
 
 void NodeControl::on_frame(PrincipalId from, ByteView frame) {

@@ -59,6 +59,8 @@ class NodeControl {
   NodeHealth& health() { return health_; }
   const RecoveryMonitor& recovery() const { return recovery_; }
   bool is_running() const { return disk_ != nullptr && !stop_began_; }
+  /// Its parts then follow different tables, and must not be asked for a report.
+  bool is_reloading() const { return is_reloading_; }
   ObjectCodes& codes() { return *codes_; }
   DivergenceGuard& divergence() { return *divergence_; }
   const StoreChecks& store_checks() const { return *store_checks_; }
@@ -82,6 +84,7 @@ class NodeControl {
   std::unique_ptr<DiskControl> disk_;
   std::unique_ptr<revision::RevisionControl> revisions_;
   std::optional<Duration> stop_began_;
+  bool is_reloading_ = false;
 };
 
 }  // namespace parley

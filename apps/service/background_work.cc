@@ -111,7 +111,9 @@ void BackgroundWork::review_copies() {
     victim->unpin();
     evict();
   }
-  if (!watches_.empty()) memory_timer_->start_after(copy_review_interval);
+  // The memory of an evicted copy takes a moment to show as free.
+  if (!watches_.empty())
+    memory_timer_->start_after((victim == nullptr ? 1 : 5) * copy_review_interval);
 }
 
 }  // namespace parley

@@ -81,10 +81,15 @@ ObjectService::ObjectService(ServiceDriver& driver, const Tables& tables, Princi
 ObjectService::~ObjectService() = default;
 
 void ObjectService::follow_instances() {
-  for (std::unique_ptr<ReplicaSupervisor>& each : supervisors_) {
-    if (!each->follow_tables()) retired_.push_back(std::move(each));
+  // A supervisor that retires answers its callers, who may read the list.
+  for (auto each = supervisors_.begin(); each != supervisors_.end();) {
+    if ((*each)->follow_tables()) {
+      ++each;
+      continue;
+    }
+    retired_.push_back(std::move(*each));
+    each = supervisors_.erase(each);
   }
-  std::erase(supervisors_, nullptr);
   for (const InstanceRoute& route : tables_.instances) {
     const auto* const object = dynamic_cast<const SessionObject*>(tables_.initial_state(route.id));
     if (object == nullptr || !route.hosts.contains(self_) || supervisor_of(route.id) != nullptr)

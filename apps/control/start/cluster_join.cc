@@ -17,6 +17,11 @@ ClusterJoin::ClusterJoin(JoinEnvironment& environment, const Deployment& file, P
       only_joins_(only_joins) {
   constexpr std::size_t probed_peers_max = 16;
   PARLEY_ASSERT(local.contains(self));
+  // The nodes of a process start together, and the peers may be waiting for one that has data.
+  (local - PrincipalSet{self}).for_each([&](PrincipalId node) {
+    if ((directory_.parent_path() / file.principals[node.value].name / "cluster.toml").is_file())
+      only_joins_ = false;
+  });
   (revision::present_nodes(file) - local).for_each([&](PrincipalId peer) {
     if (peers_.size() < probed_peers_max) peers_.insert(peer);
   });
@@ -30,13 +35,8 @@ Result<std::string> ClusterJoin::attempt() {
   const std::optional<PrincipalId> number = stored ? stored->node(name_) : std::nullopt;
   const bool has_data = (directory_ / "cluster.toml").is_file();
   const bool must_wait = has_met_cluster_ || (stored != nullptr && !number);
-  std::map<PrincipalId, ClusterHint> hints =
-      environment_.probe(peers_, has_data && !must_wait ? 300ms : 2s);
-  const bool has_old_peer =
-      std::erase_if(hints, [](const auto& each) { return each.second.principals.empty(); }) > 0;
-  const std::optional<ClusterHint> hint = best_of(hints);
-  if (only_joins_ && !hint && !has_old_peer && !has_data && stored == nullptr &&
-      has_durable_object()) {
+  const std::optional<ClusterHint> hint = ask(has_data && !must_wait ? 300ms : 2s);
+  if (only_joins_ && !hint && !has_data && stored == nullptr && has_durable_object()) {
     return wait(CoverageMark::JoinWaitsForPeers,
                 "this node has no data, and is waiting for peers that have, because [deployment] "
                 "allow_founding = false forbids a new cluster. If the cluster is new, start its "
@@ -64,8 +64,8 @@ Result<std::string> ClusterJoin::attempt() {
 }
 
 /// The latest hint that a trusted peer gives, or enough others.
-std::optional<ClusterHint> ClusterJoin::best_of(
-    const std::map<PrincipalId, ClusterHint>& hints) const {
+std::optional<ClusterHint> ClusterJoin::ask(Duration patience) const {
+  const auto hints = environment_.probe(peers_, patience);
   const revision::Electorate electorate = revision::electorate_of(file_, {});
   const auto rank = [](const ClusterHint& hint) {
     return std::pair{hint.revision, hint.principals.size()};

@@ -15,7 +15,6 @@ namespace parley {
 /// Nothing else of the node runs yet, so these functions may block.
 class JoinEnvironment : public virtual ControlLog {
  public:
-  /// The hint of a peer that closes the connection, as release 0.2.0 does, is empty.
   virtual std::map<PrincipalId, ClusterHint> probe(const PrincipalSet& peers,
                                                    Duration patience) = 0;
   /// Reads the node's file with the hint's numbers, and runs a RevisionFetch over its links.
@@ -36,7 +35,7 @@ class ClusterJoin {
   Result<std::string> attempt();
 
  private:
-  std::optional<ClusterHint> best_of(const std::map<PrincipalId, ClusterHint>& hints) const;
+  std::optional<ClusterHint> ask(Duration patience) const;
   bool has_durable_object() const;
   std::optional<PrincipalId> number_in(const ClusterHint& hint) const;
   bool only_adds_nodes(const ClusterHint& hint) const;

@@ -59,7 +59,7 @@ class PeerProbe {
   void on_readable() {
     const std::ptrdiff_t size = read_some(socket_.fd(), parser_.room());
     if (size == -1) return socket_.await_readable();
-    if (size <= 0) return done_(ClusterHint{});
+    if (size <= 0) return done_(std::nullopt);
     parser_.received(static_cast<std::size_t>(size));
     ByteView message;
     const LinkParser::Next next = parser_.next(message);

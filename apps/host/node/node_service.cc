@@ -127,7 +127,7 @@ std::optional<HttpResponse> NodeService::refusal_of(const HttpRequest& request,
 
 HttpListener::Respond NodeService::naming_conditions(HttpListener::Respond respond) const {
   return [this, answer = std::move(respond)](HttpResponse response) {
-    if (response.status < 503) return answer(std::move(response));
+    if (response.status < 503 || control_.is_reloading()) return answer(std::move(response));
     std::string names;
     for (const dashboard::ConditionView& each : control_.status().conditions()) {
       if (each.effect != effect_name(ConditionEffect::Warning) &&

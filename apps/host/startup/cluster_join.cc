@@ -8,6 +8,7 @@
 #include "apps/host/os/log.h"
 #include "apps/host/os/sd_notify.h"
 #include "apps/host/revision/revision_fetch.h"
+#include "apps/host/startup/waiting_pages.h"
 #include "apps/host/storage/local_files.h"
 
 namespace parley {
@@ -73,14 +74,14 @@ class JoiningHost final : private JoinEnvironment, private HostLog {
         log_warning(self_.name, open.error().message);
     }
     reason_ = reason;
+    if (options_.owns_process) sd_notify("WATCHDOG=1");
     LoopTimer pause{loop_, [this] { loop_.stop(); }};
     pause.start_after(300ms);
     loop_.run();
   }
 
   void answer(const HttpRequest& request, const HttpListener::Respond& respond) const {
-    if (request.path == "/healthz") return respond({.body = "ok\n"});
-    respond({.status = 503, .body = reason_ + '\n'});
+    respond(waiting_page(request.path, own_, self_.name, reason_));
   }
 
   ReloadableDeployment& file_;

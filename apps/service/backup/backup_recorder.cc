@@ -136,6 +136,7 @@ void BackupRecorder::store(BackupChunk chunk) {
 void BackupRecorder::end(std::string_view reason) {
   store_tail();
   if (ended_because_.empty()) ended_because_ = reason;
+  base_.reset();
 }
 
 }  // namespace parley

@@ -48,12 +48,15 @@ class SnapshotPace {
   static constexpr std::uint64_t slice_bytes = std::uint64_t{56} << 10;
   /// What they take on a disk that writes about 150 MB/s.
   static constexpr Duration slice_cost = 370us;
+  static constexpr unsigned urgent_slices = 18;
 
   void request_slice() {
     const Urgency usual = last_.now < busy_until_ ? Urgency::Low : Urgency::Normal;
     job_.request(last_.is_short_of_space ? Urgency::FreesSpace : usual, [this] {
-      credit_ += slice_bytes;
-      job_.charge(slice_cost);
+      // A node runs one slice in each turn of its loop, and a busy node has few turns.
+      const unsigned slices = last_.is_short_of_space ? urgent_slices : 1;
+      credit_ += slices * slice_bytes;
+      job_.charge(slices * slice_cost);
       if (credit_ < order_bytes_max) request_slice();
     });
   }

@@ -118,7 +118,7 @@ TEST_F(BackgroundWorkTest, ASnapshotYieldsToWritesUnlessSpaceIsShort) {
       if (writes) ++reading.log_bytes;
       ordered += pace.advance(reading);
     }
-    EXPECT_NEAR(static_cast<double>(ordered) / 1e6, megabytes, 0.6);
+    EXPECT_NEAR(static_cast<double>(ordered) / 1e6, megabytes, 0.6 + 0.01 * megabytes);
   }
 }
 
