@@ -11,6 +11,7 @@
 #include "apps/control/revision/revision_control.h"
 #include "apps/control/revision/revision_file.h"
 #include "apps/control/start/greeter.h"
+#include "apps/control/start/rejoin_watch.h"
 #include "apps/control/status/condition_log.h"
 #include "core/base/assert.h"
 
@@ -24,7 +25,7 @@ constexpr Duration leadership_transfer_time_max = 2s;
 NodeControl::NodeControl(NodeEnvironment& environment)
     : environment_(environment),
       codes_(std::make_unique<ObjectCodes>(environment)),
-      health_(environment, *codes_,
+      health_(environment, *this,
               [this](InstanceId instance) {
                 return revisions_ != nullptr && revisions_->reconciler().is_starting(instance);
               }),
@@ -66,6 +67,8 @@ Status NodeControl::start() {
   if (!stored) return stored.error();
   revisions_ = std::make_unique<revision::RevisionControl>(environment_, health_.progress(),
                                                            std::move(*stored));
+  rejoin_ = std::make_unique<RejoinWatch>(
+      environment_, [this] { return is_running() && !unready_because().empty(); });
   return {};
 }
 
@@ -94,6 +97,23 @@ void NodeControl::on_frame(PrincipalId from, ByteView frame) {
     health_.on_heartbeat(from, frame);
 }
 
+void NodeControl::on_peer_greeted(PrincipalId peer, ByteView extensions) {
+  codes_->on_peer_greeted(peer, extensions);
+  if (revisions_ != nullptr) revisions_->on_peer_greeted(peer, after_codes(extensions));
+}
+
+bool NodeControl::admit(const Arrived& arrived) {
+  const bool is_foreign =
+      revisions_ != nullptr && (revisions_->objection(arrived.from) != nullptr ||
+                                revisions_->objection(arrived.frame.issuer) != nullptr);
+  return !is_foreign && codes_->admit(arrived);
+}
+
+const std::string* NodeControl::objection(PrincipalId peer, InstanceId instance) const {
+  const std::string* const foreign = revisions_ == nullptr ? nullptr : revisions_->objection(peer);
+  return foreign == nullptr ? codes_->objection(peer, instance) : foreign;
+}
+
 void NodeControl::begin_stop() {
   PARLEY_ASSERT(!stop_began_);
   stop_began_ = environment_.now();
@@ -120,6 +140,10 @@ Conditions NodeControl::conditions(std::optional<InstanceId> only) {
     reported.push_back({ConditionKind::StoreWaiting, "", std::move(reason)});
   recovery_.report(only, reported);
   health_.report(only, reported);
+  if (std::string conflict =
+          reported.empty() || revisions_ == nullptr ? "" : revisions_->conflict();
+      !conflict.empty())
+    return {{ConditionKind::HistoryConflict, "", std::move(conflict)}};
   Conditions causes;
   std::set<std::string> explained;
   for (const Condition& condition : reported) {

@@ -17,17 +17,18 @@ class ConditionLog;
 class DiskControl;
 class DivergenceGuard;
 class ObjectCodes;
+class RejoinWatch;
 class StatusReporter;
 class StoreChecks;
 namespace revision {
 class RevisionControl;
 }  // namespace revision
 
-class NodeControl {
+class NodeControl final : public PeerFilter {
  public:
   /// `environment` outlives it.
   explicit NodeControl(NodeEnvironment& environment);
-  ~NodeControl();
+  ~NodeControl() override;
 
   /// Suspends what must stay out of service. It fails if the node must not boot.
   Status prepare(Boot& boot);
@@ -41,6 +42,9 @@ class NodeControl {
   void follow_service();
   /// Takes a frame for which is_heartbeat holds.
   void on_frame(PrincipalId from, ByteView frame);
+  void on_peer_greeted(PrincipalId peer, ByteView extensions) override;
+  bool admit(const Arrived& arrived) override;
+  const std::string* objection(PrincipalId peer, InstanceId instance) const override;
 
   /// The first step of a graceful stop. The node reports itself as unavailable from now on.
   void begin_stop();
@@ -83,6 +87,7 @@ class NodeControl {
   std::unique_ptr<ConditionLog> condition_log_;
   std::unique_ptr<DiskControl> disk_;
   std::unique_ptr<revision::RevisionControl> revisions_;
+  std::unique_ptr<RejoinWatch> rejoin_;
   std::optional<Duration> stop_began_;
   bool is_reloading_ = false;
 };

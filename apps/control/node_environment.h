@@ -75,6 +75,8 @@ class NodeEnvironment : public virtual ControlLog {
   virtual BackupQueue& backup_queue() = 0;
   /// Null if the node follows no revisions.
   virtual revision::RevisionLoader* revision_loader() = 0;
+  /// False only in a simulation of release 0.3.0, which has no cluster identity and never abstains.
+  virtual bool guards_revisions() const { return true; }
 
   /// Adds the expiry of certificates, and what the node's clients were told.
   virtual void add_port_facts(dashboard::NodeReport& report) const = 0;

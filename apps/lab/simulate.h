@@ -41,6 +41,10 @@ enum class OperatorMutation : std::uint8_t {
   OldFoundingRule,  ///< A majority of the initial members founds a cluster.
   NoHistoryIds,
   RemovesAtOnce,
+  // These are faults of release 0.3.0.
+  UnguardedRevision,
+  AnyNodeFounds,
+  AsksOnlyKnownPeers,
 };
 
 struct SimulateOptions {

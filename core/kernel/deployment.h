@@ -274,6 +274,7 @@ struct Deployment {
   std::uint64_t revision = 0;                  ///< 0: `parley apply` has never run.
   std::vector<InstanceId> deleted{};           ///< The host erases their data.
   bool isolates_loss = false;  ///< OnDataLoss::Refuse suspends an object, and the node runs on.
+  std::vector<InstanceId> founded{};  ///< The revision shows that these have had a history.
 
   const ObjectEntry* object(InstanceId id) const { return entry_numbered(objects, id); }
   const ProgramEntry* program(InstanceId id) const { return entry_numbered(programs, id); }

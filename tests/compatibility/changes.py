@@ -8,6 +8,8 @@ Each node has a folder of its own, as on separate hosts. Only the keys are share
 
 import contextlib
 import json
+import os
+import pty
 import shutil
 import signal
 import socket
@@ -323,6 +325,69 @@ class ChangeTest(unittest.TestCase):
         hosts.start(1)
         wait_until("the change ends", lambda: "revision 2 is applied" in hosts.log(1))
         hosts.expect(1, "GET first", "1")
+
+    def test_a_recorded_directory_of_format_11_keeps_its_identity(self) -> None:
+        """The recording has r0 and r1 after `--renew kv`. r1 got its keys after r0 had started."""
+        hosts = self.hosts
+        shutil.unpack_archive(ROOT / "tests/fixtures/format_11/kv_revision.tar.xz", hosts.folder)
+        hosts.members = [0, 1]
+        hosts.write()
+        ids = (hosts.home(0) / "data/r0/histories").read_bytes()
+        hosts.start(0, 1)
+        hosts.expect(1, "GET first", "1")
+        hosts.kill(0)
+        self.assertEqual((hosts.home(0) / "data/r0/histories").read_bytes(), ids)
+        hosts.restart(1, wipes=True)
+        wait_until("r1 founds nothing", lambda: "its keys were added" in hosts.log(1))
+
+    def test_a_directory_of_the_previous_cluster_harms_nobody(self) -> None:
+        hosts = self.hosts
+        hosts.begin()
+        hosts.apply(0, "--renew", "kv")
+        hosts.kill(0)
+        shutil.move(hosts.home(0) / "data", hosts.home(0) / "old")
+        hosts.restart(1, 2, wipes=True)
+        hosts.expect(1, "SET first 2", "OK")
+        wait_until("r2 notes its history", (hosts.home(2) / "data/r2/histories").exists)
+        shutil.move(hosts.home(0) / "old", hosts.home(0) / "data")
+        hosts.start(0)
+        wait_until("r1 meets r0", lambda: "different clusters" in hosts.log(1))
+        hosts.restart(2)
+        hosts.expect(2, "GET first", "2")
+
+    def test_a_node_restarts_whatever_its_file_says_of_instances(self) -> None:
+        hosts = self.hosts
+        hosts.begin()
+        wait_until("r2 notes its history", (hosts.home(2) / "data/r2/histories").exists)
+        hosts.backend = "'chain'"
+        hosts.write()
+        hosts.restart(2)
+        hosts.expect(2, "GET first", "1")
+        self.assertIn('object.kv.backend: "multi_paxos" -> "chain"', hosts.apply(2))
+        hosts.tables = table("pool", "{ source = 'missing.ado' }")
+        hosts.write(2)
+        hosts.restart(2)
+        hosts.expect(2, "GET first", "1")
+
+    def test_a_terminal_confirms_a_destructive_plan_and_no_later_one(self) -> None:
+        hosts = self.hosts
+        hosts.begin()
+        hosts.store = "memory"
+        hosts.write(0)
+        for answer, is_overtaken, status in ("no", False, 78), ("yes", True, 78), ("yes", False, 0):
+            ours, theirs = pty.openpty()
+            words = [str(BUILD / "bin/parley"), "apply", "kv.toml"]
+            with subprocess.Popen(words, cwd=hosts.home(0), stdin=theirs, stdout=theirs) as command:
+                os.close(theirs)
+                shown = b""
+                while b"Type yes" not in shown:
+                    shown += os.read(ours, 4096)
+                if is_overtaken:
+                    hosts.apply(1)
+                os.write(ours, answer.encode() + b"\n")
+                self.assertEqual(command.wait(150), status)
+            os.close(ours)
+            self.assertIn(b"kv is no longer stored on disk", shown)
 
     def test_programs_and_dapps_come_and_go(self) -> None:
         hosts = self.hosts

@@ -70,7 +70,9 @@ check_names() {
     "$monitoring/rules/node.yml" |
     grep -oE '(^|[^:a-z_])(parley|process)_[a-z_]+[a-z]' |
     grep -oE '(parley|process)_[a-z_]+' | sort -u); do
-    case $name in parley_node_records | parley_node_conditions | parley_node_alerts) continue ;; esac
+    case $name in
+      parley_node_records | parley_node_conditions | parley_node_alerts) continue ;;
+    esac
     # A healthy node has no condition. tests/e2e/health/readiness_test.cc checks this name.
     if [[ $name == parley_condition ]]; then continue; fi
     grep -qE "^$name[ {]" "$scratch/metrics" || {

@@ -142,6 +142,7 @@ void write_instances(Writer& out, const Deployment& deployment) {
              [&](const ObjectEntry& object) { write_object_entry(out, object); });
   write_entry_names(out, deployment.programs);
   write_entry_names(out, deployment.dapps);
+  for (const InstanceId id : deployment.founded) out.u16(id.value);
 }
 
 void read_instances(Reader& in, Deployment& deployment) {
@@ -155,6 +156,8 @@ void read_instances(Reader& in, Deployment& deployment) {
   deployment.objects = read_list(in, [&] { return read_object_entry(in, deployment); });
   select_entries(in, deployment.programs);
   select_entries(in, deployment.dapps);
+  deployment.founded.clear();
+  while (in.ok() && in.remaining() > 0) deployment.founded.push_back(InstanceId{in.u16()});
 }
 
 }  // namespace parley

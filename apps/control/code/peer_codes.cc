@@ -16,6 +16,15 @@ bool is_implied_code(const ObjectCode& code) {
 
 }  // namespace
 
+ByteView after_codes(ByteView extensions) {
+  Reader in{extensions};
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+    in.u16();
+    if (!in.flag()) read_code(in);
+  }
+  return in.ok() ? in.rest() : ByteView{};
+}
+
 PeerCodes::PeerCodes(NodeEnvironment& environment) : environment_(environment) {
   follow_tables();
 }

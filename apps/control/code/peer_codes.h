@@ -6,7 +6,7 @@
 //
 //   extensions = objects:varint { instance:u16 is_built_in:flag [code] }
 //
-// Later releases may append to it.
+// The identity of the cluster follows (revision/cluster_identity.h).
 #pragma once
 
 #include <vector>
@@ -15,6 +15,9 @@
 #include "apps/control/node_environment.h"
 
 namespace parley {
+
+/// The rest of a hello's extensions. Accepts any bytes.
+ByteView after_codes(ByteView extensions);
 
 class PeerCodes {
  public:

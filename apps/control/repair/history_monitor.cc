@@ -56,7 +56,7 @@ std::string HistoryMonitor::waiting_reason(const InstanceRoute& route) const {
   }
   const PrincipalSet& founders = history.founders();
   const PrincipalSet silent = founders - history.answered();
-  const std::size_t needed = majority(founders.size());
+  const std::size_t needed = history.founders_needed();
   if (founders.size() - silent.size() >= needed) {
     return "this node has no data, and is waiting for peers to confirm which history it joins";
   }

@@ -159,6 +159,8 @@ Result<Contents> compose(const Revision& revision, const DocumentReader& read) {
   result.revision = revision.number;
   result.deleted = {revision.deleted.begin(), revision.deleted.end()};
   result.isolates_loss = true;
+  for (const auto& [instance, id] : revision.histories.value_or(HistoryIds{}))
+    result.founded.push_back(instance);
   return Contents{std::move(result), catalogue, files.back().plugins};
 }
 

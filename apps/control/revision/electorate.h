@@ -14,6 +14,7 @@ struct Electorate {
   PrincipalSet trusted{};      ///< They may propose, and announce a decision.
   std::size_t faulty_max = 0;  ///< A decision also counts if more other nodes announce it.
   PrincipalSet live{};
+  PrincipalSet abstaining{};  ///< No ballot waits for them.
 };
 
 PrincipalSet present_nodes(const Deployment& deployment);

@@ -2,7 +2,9 @@
 //
 // Encodes a struct from one list of its fields, so that its encoder and decoder cannot disagree.
 // A struct takes part through an overload `fields_of(value)` that returns std::tie of its fields.
-// The decoder does not check the range of an enumeration.
+// The decoder does not check the range of an enumeration. The last field of a whole message may be
+// a std::optional, which takes no bytes when it is empty, so that earlier releases can decode it
+// then.
 #pragma once
 
 #include <map>
@@ -31,6 +33,8 @@ void write_field(Writer& out, const Value& value) {
     out.principals(value);
   } else if constexpr (std::is_same_v<Value, PrincipalId> || std::is_same_v<Value, InstanceId>) {
     out.varint(value.value);
+  } else if constexpr (requires { value.has_value(); }) {
+    if (value) write_field(out, *value);
   } else if constexpr (requires { value.second; }) {
     write_field(out, value.first);
     write_field(out, value.second);
@@ -57,6 +61,8 @@ void read_field(Reader& in, Value& value) {
     value = in.principals(limits::principals_count_max);
   } else if constexpr (std::is_same_v<Value, PrincipalId> || std::is_same_v<Value, InstanceId>) {
     read_field(in, value.value);
+  } else if constexpr (requires { value.has_value(); }) {
+    if (in.remaining() > 0) read_field(in, value.emplace());
   } else if constexpr (requires { value.begin(); }) {
     std::uint64_t left = in.varint();
     if (left > limits::principals_count_max) in.fail();

@@ -17,9 +17,12 @@ auto fields_of(MaybeConst<RegistryMessage> auto& m) {
 auto fields_of(MaybeConst<ObjectFacts> auto& f) {
   return std::tie(f.epoch, f.members, f.memory_bytes);
 }
+auto fields_of(MaybeConst<Standing> auto& s) {
+  return std::tie(s.identity, s.histories, s.abstains, s.has_proposal);
+}
 auto fields_of(MaybeConst<PeerReport> auto& r) {
   return std::tie(r.version, r.digest, r.has_adopted, r.outcome, r.detail, r.memory_free_bytes,
-                  r.objects);
+                  r.objects, r.standing);
 }
 auto fields_of(MaybeConst<RegistryState> auto& s) {
   return std::tie(s.decided, s.promised, s.accepted, s.proposal);

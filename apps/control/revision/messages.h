@@ -4,7 +4,7 @@
 // repeat or reorder it. A cluster sends none before its first `parley plan` or `parley apply`.
 #pragma once
 
-#include "apps/control/revision/revision.h"
+#include "apps/control/revision/cluster_identity.h"
 
 namespace parley::revision {
 
@@ -41,6 +41,14 @@ struct ObjectFacts {
 
 enum class StepOutcome : std::uint8_t { Pending, Done, Failed };
 
+/// The part of a report that release 0.3.0 neither sends nor decodes.
+struct Standing {
+  ClusterIdentity identity{};
+  HistoryIds histories{};     ///< Of all its durable logs.
+  bool abstains = false;      ///< See abstention.h.
+  bool has_proposal = false;  ///< It has accepted or is proposing a next version.
+};
+
 struct PeerReport {
   std::uint64_t version = 0;
   std::uint64_t digest = 0;  ///< Of that version.
@@ -49,6 +57,7 @@ struct PeerReport {
   std::string detail{};  ///< The step's progress, or why the step or the adoption has failed.
   std::uint64_t memory_free_bytes = 0;  ///< 0: unknown.
   std::map<InstanceId, ObjectFacts> objects{};
+  std::optional<Standing> standing{};
 };
 
 /// What one node has recently heard from the others.

@@ -25,12 +25,56 @@ PrincipalSet PeerTable::at_version(std::uint64_t version) const {
   return nodes;
 }
 
+PrincipalSet PeerTable::beyond_version(std::uint64_t version) const {
+  PrincipalSet nodes;
+  for (const auto& [node, heard] : heard_) {
+    if (heard.report.version > version) nodes.insert(node);
+  }
+  return nodes;
+}
+
 PrincipalSet PeerTable::in_conflict(std::uint64_t version, std::uint64_t digest) const {
   PrincipalSet nodes;
   for (const auto& [node, heard] : heard_) {
     if (heard.report.version == version && heard.report.digest != digest) nodes.insert(node);
   }
   return nodes;
+}
+
+PrincipalSet PeerTable::with_standing(bool Standing::*flag) const {
+  PrincipalSet nodes;
+  for (const auto& [node, heard] : heard_) {
+    const std::optional<Standing>& standing = heard.report.standing;
+    if (standing && (flag == nullptr || (*standing).*flag)) nodes.insert(node);
+  }
+  return nodes;
+}
+
+void PeerTable::record_histories(Revision& next, const PrincipalSet& live) const {
+  std::map<InstanceId, std::map<std::uint64_t, PrincipalSet>> holders;
+  for (const auto& [node, heard] : heard_) {
+    if (!live.contains(node) || !heard.report.standing) continue;
+    for (const auto& [instance, id] : heard.report.standing->histories)
+      holders[instance][id].insert(node);
+  }
+  if (!next.histories) {
+    PrincipalSet needed = next.nodes_in(NodeStage::Joined);
+    if (next.version == 1) needed -= next.excused;
+    if (!(live & with_standing()).includes(needed)) return;
+    next.histories.emplace();
+  }
+  HistoryIds& ids = *next.histories;
+  for (const auto& [instance, facts] : survey(live).objects) {
+    for (const auto& [id, nodes] : holders[instance]) {
+      if ((nodes & facts.members).size() >= majority(facts.members.size()))
+        ids.emplace(instance, id);
+    }
+  }
+  // Of the deleted instances, only the earliest identify the cluster.
+  std::size_t kept = 0;
+  std::erase_if(ids, [&](const auto& each) {
+    return next.instance(each.first) == nullptr && ++kept > identity_ids_max / 2;
+  });
 }
 
 const PeerReport* PeerTable::report_of(PrincipalId node, std::uint64_t version) const {

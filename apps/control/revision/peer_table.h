@@ -15,11 +15,18 @@ class PeerTable {
   explicit PeerTable(const Deployment& deployment) : deployment_(deployment) {}
 
   void record(PrincipalId node, PeerReport report, Duration now);
+  void forget(PrincipalId node) { heard_.erase(node); }
   PrincipalSet heard_since(Duration time) const;
   /// The nodes whose latest report is about this version.
   PrincipalSet at_version(std::uint64_t version) const;
-  /// Those of them that hold another revision under that number.
+  PrincipalSet beyond_version(std::uint64_t version) const;
+  /// Those at the version that hold another revision under that number.
   PrincipalSet in_conflict(std::uint64_t version, std::uint64_t digest) const;
+  /// The nodes whose latest report has a standing, in which this flag is set unless it is null.
+  PrincipalSet with_standing(bool Standing::*flag = nullptr) const;
+  /// Adds the ids on which a majority of an object's members agrees. A revision begins to record
+  /// ids only when the `live` nodes include all that have to decode it.
+  void record_histories(Revision& next, const PrincipalSet& live) const;
   /// Without the voters.
   Survey survey(const PrincipalSet& live) const;
 

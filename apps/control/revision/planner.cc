@@ -54,7 +54,8 @@ class Planner {
              .instances = current_.instances,
              .deleted = current_.deleted,
              .reserved_through = current_.reserved_through,
-             .voters = current_.version == 0 ? survey_.voters : current_.voters};
+             .voters = current_.version == 0 ? survey_.voters : current_.voters,
+             .histories = current_.histories};
     plan_nodes();
     // What happens to an object depends on what happens to its configuration master.
     for (const bool oracles : {true, false}) {
@@ -66,6 +67,7 @@ class Planner {
     for (const InstanceRecord& each : current_.instances) {
       if (!is_kept(each.id)) plan_deletion(each);
     }
+    check_authentication();
     check_flags();
     check_memory();
     if (!refusals_.empty()) return Error{ErrorCode::Configuration, joined_by("\n", refusals_)};
@@ -78,7 +80,8 @@ class Planner {
     document.principals = next_.principal_names();
     document.instances = numbers_;
     next_.documents.push_back(std::move(document));
-    return ChangePlan{std::move(next_), true, std::move(warnings_), std::move(memory_bytes_)};
+    return ChangePlan{std::move(next_), true, std::move(warnings_), std::move(memory_bytes_),
+                      std::move(losses_)};
   }
 
  private:
@@ -117,6 +120,8 @@ class Planner {
                           "; a change needs every node that --without does not name");
     }
     if (leaving.empty()) return;
+    if (const PrincipalSet running = leaving & survey_.live; !running.empty())
+      losses_.push_back("it removes running nodes: " + next_.names_of(running));
     add_step(StepKind::RemoveNodes, "remove node " + next_.names_of(leaving), {}, leaving);
   }
 
@@ -334,14 +339,18 @@ class Planner {
       warnings_.push_back("clients can no longer call " + name + " at " + next_.names_of(callers));
     }
     if (was.entry.is_byzantine() && !now.entry.is_byzantine()) {
-      warnings_.push_back(name + " no longer tolerates Byzantine faults");
+      add_loss(name + " no longer tolerates Byzantine faults");
     }
+    if (was.capabilities().declares(PARLEY_GUARANTEE_STREAMS_RECOVERY) &&
+        !now.capabilities().declares(PARLEY_GUARANTEE_STREAMS_RECOVERY))
+      warnings_.push_back(
+          name + " loses a capability: `parley objects salvage` cannot read the new backend's log");
     const auto is_durable = [](const DefinedObject& object) {
       const Plugin* store = object.catalogue.find(PARLEY_KIND_STORE, object.entry.store.name);
       return store != nullptr && (store->descriptor->guarantees & PARLEY_GUARANTEE_DURABLE) != 0;
     };
     if (is_durable(was) && !is_durable(now)) {
-      warnings_.push_back(name + " is no longer stored on disk");
+      add_loss(name + " is no longer stored on disk");
     }
   }
 
@@ -389,6 +398,30 @@ class Planner {
     }
   }
 
+  void add_loss(const std::string& text) {
+    warnings_.push_back(text);
+    losses_.push_back(text);
+  }
+
+  void check_authentication() {
+    const auto authenticates = [](const Contents& file) {
+      return std::ranges::all_of(
+          file.deployment.authentication, [&](const AuthenticationRule& rule) {
+            return std::ranges::all_of(rule.mechanisms, [&](const PluginUse& use) {
+              const Plugin* const plugin =
+                  file.catalogue->find(PARLEY_KIND_AUTHENTICATOR, use.name);
+              return plugin != nullptr &&
+                     (plugin->descriptor->guarantees & PARLEY_GUARANTEE_NEEDS_PRIVATE_LINK) == 0;
+            });
+          });
+    };
+    if (authenticates(running_) && !authenticates(wanted_))
+      add_loss("nodes no longer authenticate all of their messages");
+    if (!resp_of(running_.deployment).auth_file.empty() &&
+        resp_of(wanted_.deployment).auth_file.empty())
+      add_loss("clients no longer need the password");
+  }
+
   void check_flags() {
     for (const std::string& name : request_.deletes) {
       if (is_listed(deleted_names_, name)) continue;
@@ -423,6 +456,7 @@ class Planner {
   std::vector<std::string> deleted_names_;
   std::vector<std::string> refusals_;
   std::vector<std::string> warnings_;
+  std::vector<std::string> losses_;
   std::map<std::string, std::uint64_t> memory_bytes_;
 };
 

@@ -25,6 +25,8 @@ struct ChangePlan {
   std::vector<std::string> warnings{};
   /// What each node needs in addition while a handover keeps two copies.
   std::map<std::string, std::uint64_t> memory_bytes{};
+  std::vector<std::string> losses{};  ///< What an operator at a terminal has to confirm.
+  std::vector<std::string> edits{};   ///< How the file differs from the last applied one.
 };
 
 /// The error has one line per reason.

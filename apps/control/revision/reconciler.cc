@@ -62,6 +62,7 @@ Electorate Reconciler::electorate() const {
                         ? decided->voters
                         : preferred_voters(deployment(), peers_.survey(live()).objects, {}));
   result.live = live();
+  result.abstaining = peers_.with_standing(&Standing::abstains);
   return result;
 }
 
@@ -108,8 +109,7 @@ void Reconciler::on_tick() {
   timer_->start_after(options_.tick);
   adopt();
   if (stored_ != nullptr && adopted_version_ == registry_.version()) {
-    const PrincipalSet agreeing = stored_->voters & peers_.at_version(stored_->version) &
-                                  peers_.heard_since(now() - options_.silence_max);
+    const PrincipalSet agreeing = stored_->voters & peers_.at_version(stored_->version) & heard();
     runner_.run(*stored_, agreeing.size() >= majority(stored_->voters.size()));
   }
   const bool is_busy = now() < watched_until_ || (stored_ && stored_->step() != nullptr);
@@ -178,7 +178,19 @@ void Reconciler::adopt() {
   });
 }
 
-PeerReport Reconciler::own_report() const {
+void Reconciler::review_abstention() {
+  const IdentityGuard* const identity = host_.identity();
+  if (identity == nullptr) return;
+  const Electorate voting = electorate();
+  const PrincipalSet others = voting.voters - PrincipalSet{self_};
+  const PrincipalSet deciding =
+      peers_.with_standing(&Standing::has_proposal) | peers_.beyond_version(registry_.version());
+  abstention_.review(identity->is_vouched_for(),
+                     {others, others & heard() & peers_.at_version(registry_.version()),
+                      voting.abstaining, !(deciding & others & heard()).empty()});
+}
+
+PeerReport Reconciler::own_report() {
   PeerReport report{.version = stored_ == nullptr ? 0 : stored_->version, .digest = stored_digest_};
   const PeerTable::Verdict verdict = runner_.verdict(report.version);
   report.has_adopted = adopted_version_ == report.version;
@@ -191,24 +203,56 @@ PeerReport Reconciler::own_report() const {
     report.objects[object.instance] = {membership->epoch.value, membership->members,
                                        service_.status(object.instance).memory_used.value_or(0)};
   }
+  review_abstention();
+  if (const IdentityGuard* const identity = host_.identity()) {
+    report.standing = {identity->own(), identity->histories(), abstention_.abstains(),
+                       registry_.is_proposing() || !registry_.state().proposal.empty() ||
+                           registry_.decided() != stored_};
+  }
   return report;
+}
+
+void Reconciler::send_report(PrincipalId to, RegistryMessage::Kind kind, PeerReport report) {
+  if (report.standing && !host_.identity()->has_claimed(to)) report.standing.reset();
+  send(to, {.kind = kind, .version = registry_.version(), .payload = encode_peer_report(report)});
 }
 
 void Reconciler::send_reports() {
   const PeerReport report = own_report();
   peers_.record(self_, report, now());
   const bool asks = now() < watched_until_ || stored_ == nullptr;
-  const RegistryMessage message{.kind = asks ? ReconcilerMessage::Query : ReconcilerMessage::Report,
-                                .version = registry_.version(),
-                                .payload = encode_peer_report(report)};
   const bool tells_all = asks || stored_->voters.contains(self_);
   const PrincipalSet nodes = tells_all ? present_nodes(deployment()) : stored_->voters;
-  (nodes - PrincipalSet{self_}).for_each([&](PrincipalId node) { send(node, message); });
+  (nodes - PrincipalSet{self_}).for_each([&](PrincipalId node) {
+    send_report(node, asks ? ReconcilerMessage::Query : ReconcilerMessage::Report, report);
+  });
+}
+
+/// A node that was empty when it greeted may have taken another cluster's revision since.
+bool Reconciler::is_of_other_cluster(PrincipalId from, const RegistryMessage& message) {
+  IdentityGuard* const identity = host_.identity();
+  if (identity == nullptr || from == self_) return false;
+  if (message.kind <= ReconcilerMessage::Query) {
+    const std::optional<PeerReport> report = decode_peer_report(message.payload);
+    if (report && report->standing) identity->on_claim(from, report->standing->identity);
+  } else if (const auto carried = decode_revision(message.payload);
+             carried && !identity->accepts(*carried, registry_.decided().get(), from)) {
+    return true;
+  }
+  return identity->is_foreign(from);
 }
 
 void Reconciler::on_message(PrincipalId from, ByteView bytes) {
   const std::optional<RegistryMessage> message = decode_registry_message(bytes);
   if (!message) return;
+  if (is_of_other_cluster(from, *message)) return peers_.forget(from);
+  if (message->kind == ReconcilerMessage::Prepare || message->kind == ReconcilerMessage::Accept) {
+    review_abstention();
+    if (abstention_.abstains()) {
+      service_.driver().mark(CoverageMark::VoterAbstained);
+      return watch();
+    }
+  }
   if (message->kind <= ReconcilerMessage::Query) {
     on_report(from, *message);
   } else if (message->kind == ReconcilerMessage::Check) {
@@ -230,7 +274,7 @@ void Reconciler::on_report(PrincipalId from, const RegistryMessage& message) {
     registry_.inform(from);
   }
   if (message.kind == ReconcilerMessage::Query || message.version > registry_.version()) {
-    send(from, {.version = registry_.version(), .payload = encode_peer_report(own_report())});
+    send_report(from, ReconcilerMessage::Report, own_report());
   }
   // One untrusted node cannot prove a later version, so this node asks the others too.
   if (message.version > registry_.version() && !electorate().trusted.contains(from)) watch();
@@ -278,15 +322,15 @@ void Reconciler::survey(std::function<void(const Survey& survey)> done) {
 
 void Reconciler::answer_surveys() {
   for (PendingSurvey& each : std::exchange(surveys_, {})) {
-    const PrincipalSet heard = peers_.heard_since(each.since);
+    const PrincipalSet answered = peers_.heard_since(each.since);
     const bool is_complete =
         adopted_version_ == registry_.version() &&
-        (heard & peers_.at_version(adopted_version_)).includes(present_nodes(deployment()));
+        (answered & peers_.at_version(adopted_version_)).includes(present_nodes(deployment()));
     if (!is_complete && now() - each.since < options_.silence_max) {
       surveys_.push_back(std::move(each));
       continue;
     }
-    Survey result = peers_.survey(heard);
+    Survey result = peers_.survey(answered);
     result.voters = electorate().voters;
     each.done(result);
   }
@@ -295,7 +339,9 @@ void Reconciler::answer_surveys() {
 void Reconciler::submit(const Revision& next, Done done) {
   const bool amends = stored_ != nullptr && next.number == stored_->number;
   const PrincipalSet checkers = next.nodes_in(NodeStage::Joined) - next.excused;
-  begin_submission(next, amends ? PrincipalSet{} : checkers, std::move(done));
+  Revision recording = next;
+  peers_.record_histories(recording, heard());
+  begin_submission(recording, amends ? PrincipalSet{} : checkers, std::move(done));
 }
 
 void Reconciler::cancel(const Done& done) {
@@ -389,6 +435,16 @@ void Reconciler::coordinate() {
 
 std::optional<Revision> Reconciler::next_version() const {
   if (stored_ == nullptr) return std::nullopt;
+  const std::optional<Revision> due = next_step_or_voters();
+  if (!due && (stored_->step() != nullptr || adopted_version_ != stored_->version))
+    return std::nullopt;
+  Revision next = due ? *due : *stored_;
+  next.version = stored_->version + 1;
+  peers_.record_histories(next, heard());
+  return due || next.histories != stored_->histories ? std::optional{next} : std::nullopt;
+}
+
+std::optional<Revision> Reconciler::next_step_or_voters() const {
   const Revision& current = *stored_;
   const PlanStep* const step = current.step();
   if (step != nullptr && current.is_cancelling && step->kind != StepKind::Handover &&
@@ -398,8 +454,7 @@ std::optional<Revision> Reconciler::next_version() const {
   if (adopted_version_ != current.version) return std::nullopt;
   // The voters follow the members, once a majority of these can take over.
   if (step == nullptr || step->kind == StepKind::RemoveNodes) {
-    const PrincipalSet ready =
-        peers_.heard_since(now() - options_.silence_max) & peers_.at_version(current.version);
+    const PrincipalSet ready = heard() & peers_.at_version(current.version);
     const PrincipalSet voters =
         preferred_voters(deployment(), peers_.survey(ready).objects, current.leaving());
     if (voters != current.voters && (voters & ready).size() >= majority(voters.size())) {
@@ -423,7 +478,7 @@ ChangeProgress Reconciler::progress() const {
                         verdict.detail, store_failure_.empty() ? adopt_failure_ : store_failure_};
   const Electorate voting = electorate();
   if (stored_->step() != nullptr &&
-      (voting.voters & voting.live).size() < majority(voting.voters.size())) {
+      ((voting.voters & voting.live) - voting.abstaining).size() < majority(voting.voters.size())) {
     result.detail = "waiting for a majority of " + names_of(voting.voters);
   }
   const PrincipalSet rivals =

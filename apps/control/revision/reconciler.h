@@ -7,6 +7,8 @@
 // To apply a file, call `survey`, then plan_change, then `submit`, and poll `progress`.
 #pragma once
 
+#include "apps/control/revision/abstention.h"
+#include "apps/control/revision/identity_guard.h"
 #include "apps/control/revision/registry.h"
 #include "apps/control/revision/step_runner.h"
 
@@ -24,6 +26,8 @@ class ReconcilerHost {
   /// Makes the node run `compose(*revision)`, or only checks that it could.
   virtual void adopt(SharedRevision revision, bool check_only, Done done) = 0;
   virtual std::uint64_t memory_free_bytes() { return 0; }
+  /// It is up to date. Null if the node does not guard its revision.
+  virtual IdentityGuard* identity() = 0;
   /// Called when a new version has been stored.
   virtual void on_stored(const Revision& /*revision*/) {}
 };
@@ -95,7 +99,10 @@ class Reconciler {
   void flush();
   void on_stored(const SharedRevision& revision);
   void adopt();
-  PeerReport own_report() const;
+  void review_abstention();
+  PeerReport own_report();
+  void send_report(PrincipalId to, RegistryMessage::Kind kind, PeerReport report);
+  bool is_of_other_cluster(PrincipalId from, const RegistryMessage& message);
   void send_reports();
   void on_report(PrincipalId from, const RegistryMessage& message);
   void on_check(PrincipalId from, const RegistryMessage& message);
@@ -107,6 +114,8 @@ class Reconciler {
   void propose(Bytes value);
   void coordinate();
   std::optional<Revision> next_version() const;
+  std::optional<Revision> next_step_or_voters() const;
+  PrincipalSet heard() const { return peers_.heard_since(now() - options_.silence_max); }
 
   ObjectService& service_;
   ReconcilerHost& host_;
@@ -114,6 +123,7 @@ class Reconciler {
   PrincipalId self_;
   Registry registry_;
   PeerTable peers_;
+  Abstention abstention_;
   StepRunner runner_;
   std::unique_ptr<ServiceDriver::Timer> timer_;
   Duration started_at_;

@@ -21,7 +21,7 @@ void Registry::propose(Bytes value, std::uint64_t nonce, const Electorate& elect
 
 bool Registry::has_quorum(const Electorate& electorate) const {
   return (attempt_->answered & electorate.voters).size() >= majority(electorate.voters.size()) &&
-         attempt_->answered.includes(electorate.voters & electorate.live);
+         attempt_->answered.includes((electorate.voters & electorate.live) - electorate.abstaining);
 }
 
 void Registry::retry(const Electorate& electorate) {

@@ -4,8 +4,8 @@
 // single-decree Paxos, and a node that lags skips to the latest. The registry is not an object,
 // because it must work before any instance is added, and while one is damaged.
 //
-// Each phase waits for all live voters, and for at least a majority. A voter that has lost its disk
-// is therefore harmless while the proposer reaches any other voter that accepted the same proposal.
+// Each phase waits for all live voters, and for at least a majority. That covers many losses that
+// no node has noticed. A voter that knows of its loss abstains (abstention.h).
 #pragma once
 
 #include <utility>

@@ -24,7 +24,7 @@ auto fields_of(MaybeConst<PlanStep> auto& s) {
 auto fields_of(MaybeConst<Revision> auto& r) {
   return std::tie(r.number, r.version, r.origin_digest, r.documents, r.nodes, r.instances,
                   r.deleted, r.reserved_through, r.voters, r.excused, r.steps, r.steps_done,
-                  r.is_cancelling, r.failure);
+                  r.is_cancelling, r.failure, r.histories);
 }
 
 namespace {

@@ -72,6 +72,9 @@ struct PlanStep {
   PrincipalSet nodes{};
 };
 
+/// The random ids of docs/operating/histories.md, by instance.
+using HistoryIds = std::map<InstanceId, std::uint64_t>;
+
 struct Revision {
   std::uint64_t number = 0;           ///< 0: the deployment file, before the first apply.
   std::uint64_t version = 0;          ///< Counts the decisions of the registry.
@@ -87,6 +90,8 @@ struct Revision {
   std::uint64_t steps_done = 0;
   bool is_cancelling = false;
   std::string failure{};  ///< Why the remaining steps were abandoned.
+  /// Of the objects, and of the earliest deleted ones. Nullopt until all nodes can decode it.
+  std::optional<HistoryIds> histories{};
 
   /// Null unless a change is in progress.
   const PlanStep* step() const {

@@ -34,9 +34,38 @@ ChangePlanner planner_for(const std::string& object, const MemberChange& change)
 RevisionControl::RevisionControl(NodeEnvironment& environment, MemberChanger::Progress progress,
                                  RegistryState stored)
     : environment_(environment),
-      reconciler_(environment.service(), *this, std::move(progress), std::move(stored)) {
+      reconciler_(environment.service(), *this, std::move(progress), std::move(stored)),
+      timer_(environment.driver().make_timer([this] { poll(); })) {
   if (const SharedRevision& current = reconciler_.revision())
     environment_.greeter().require_origin(current->origin_digest);
+  poll();
+}
+
+IdentityGuard* RevisionControl::identity() {
+  if (!environment_.guards_revisions()) return nullptr;
+  if (identity_.refresh(reconciler_.revision().get()) || !environment_.greeter().has_identity())
+    environment_.greeter().set_identity(encode_fields(identity_.own()));
+  return &identity_;
+}
+
+void RevisionControl::poll() {
+  if (RevisionControl::identity() == nullptr) return;
+  const HistoryIds& ids = identity_.own().known;
+  if (ids.empty() || ids == written_ids_) return timer_->start_after(ids.empty() ? 100ms : 1s);
+  loader_.write_aside(
+      [ids, directory = environment_.directory()] { return write_history_ids(directory, ids); },
+      [this, ids](const Status& status) {
+        if (status) written_ids_ = ids;
+        timer_->start_after(1s);
+      });
+}
+
+void RevisionControl::on_peer_greeted(PrincipalId peer, ByteView claim) {
+  if (identity() == nullptr) return;
+  Reader in{claim};  // Later releases may append to it.
+  ClusterIdentity claimed;
+  read_field(in, claimed);
+  identity_.on_claim(peer, in.ok() ? std::optional{claimed} : std::nullopt);
 }
 
 bool RevisionControl::on_frame(PrincipalId from, ByteView frame) {

@@ -43,6 +43,10 @@ class RevisionControl final : private ReconcilerHost {
 
   /// Returns false unless the frame is an authentic one of the registry.
   bool on_frame(PrincipalId from, ByteView frame);
+  /// Takes what follows the codes in the extensions of the peer's hello.
+  void on_peer_greeted(PrincipalId peer, ByteView claim);
+  const std::string* objection(PrincipalId peer) const { return identity_.objection(peer); }
+  std::string conflict() const { return identity_.conflict(); }
   /// Plans a change. If it `applies`, `done` waits until the cluster has decided on it.
   void request(const ChangePlanner& planner, bool applies, const RevisionLoader::Planned& done);
   Reconciler& reconciler() { return reconciler_; }
@@ -55,11 +59,16 @@ class RevisionControl final : private ReconcilerHost {
   void store(const RegistryState& state, Done done) override;
   void adopt(SharedRevision revision, bool check_only, Done done) override;
   std::uint64_t memory_free_bytes() override { return loader_.memory_free_bytes(); }
+  IdentityGuard* identity() override;
+  void poll();
   void on_stored(const Revision& revision) override;
 
   NodeEnvironment& environment_;
   RevisionLoader& loader_ = *environment_.revision_loader();
+  IdentityGuard identity_{environment_};
   Reconciler reconciler_;
+  HistoryIds written_ids_ = read_history_ids(environment_.directory());
+  std::unique_ptr<ServiceDriver::Timer> timer_;
   std::string logged_;
 };
 

@@ -23,30 +23,38 @@ class JoinEnvironment : public virtual ControlLog {
   virtual std::shared_ptr<const Tables> own_tables() = 0;
 };
 
+/// Why a node without data must not take silence for a new cluster.
+struct JoinRule {
+  bool forbids_founding = false;
+  std::vector<std::string> earlier_nodes{};  ///< They had their keys before this node.
+};
+
 class ClusterJoin {
  public:
-  /// The references outlive it. The `local` nodes start with this one, and are not asked. With
-  /// `only_joins`, a node without data waits until a peer answers.
+  /// The references outlive it. The `local` nodes start with this one, and are not asked.
   ClusterJoin(JoinEnvironment& environment, const Deployment& file, PrincipalId self,
-              const PrincipalSet& local, FilePath directory, bool only_joins);
+              const PrincipalSet& local, FilePath directory, const JoinRule& rule);
 
   /// Stores the cluster's revision if the node needs it. Returns why the node must wait and try
   /// again; empty if it may boot.
   Result<std::string> attempt();
 
  private:
-  std::optional<ClusterHint> ask(Duration patience) const;
+  std::optional<ClusterHint> ask(Duration patience, bool is_member) const;
   bool has_durable_object() const;
   std::optional<PrincipalId> number_in(const ClusterHint& hint) const;
   bool only_adds_nodes(const ClusterHint& hint) const;
-  Status store(const revision::Revision& fetched, bool was_removed) const;
+  bool is_other_clusters(const revision::Revision& fetched, const revision::Revision* stored) const;
+  bool was_removed(const revision::Revision& fetched, const revision::Revision* stored) const;
+  Status store(const revision::Revision& fetched, bool sets_aside) const;
   std::string wait(CoverageMark mark, const std::string& reason);
 
   JoinEnvironment& environment_;
   const Deployment& file_;
+  PrincipalId self_;
   const std::string& name_;
   FilePath directory_;
-  bool only_joins_;
+  std::string why_no_founder_;  ///< Empty if the node may boot without an answer.
   PrincipalSet peers_;
   bool has_met_cluster_ = false;
   std::string reason_;

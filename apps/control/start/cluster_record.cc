@@ -50,11 +50,18 @@ Error unfit(const FilePath& directory, const std::string& why) {
               shell_word(directory.string()) + ' ' + shell_word(directory.string() + ".old")};
 }
 
+/// The data is this node's own, and may be the last copy.
+Error edited(const FilePath& directory, const std::string& why) {
+  return {ErrorCode::Configuration,
+          directory.string() + ": " + why +
+              ". Keep the directory: start the node with the previous file, and make the change "
+              "with `parley apply`. Only a node that has never been ready may start with an empty "
+              "directory instead"};
+}
+
 /// What was written under another deployment can be carried over.
-Error unfit_but_portable(const FilePath& directory, const std::string& object,
-                         const std::string& why) {
+Error portable(const std::string& object, Error error) {
   const std::string words = ' ' + object + ' ' + object + ".state";
-  Error error = unfit(directory, why);
   error.message +=
       "\n"
       "To migrate the data, export it with the deployment file that wrote it, then import it with "
@@ -200,10 +207,10 @@ Status check_owner(const FilePath& directory, const ClusterRecord& wanted,
                    const ClusterRecord& found) {
   if (found.deployment != wanted.deployment || found.node != wanted.node) {
     const std::string name = wanted.objects.empty() ? "NAME" : wanted.objects.begin()->first;
-    return unfit_but_portable(directory, name,
-                              "expected data of node " + wanted.node + " of deployment '" +
-                                  wanted.deployment + "', found node " + found.node + " of '" +
-                                  found.deployment + "'");
+    return portable(
+        name, unfit(directory, "expected data of node " + wanted.node + " of deployment '" +
+                                   wanted.deployment + "', found node " + found.node + " of '" +
+                                   found.deployment + "'"));
   }
   if (!same_secrets(wanted, found)) {
     Error error = unfit(directory,
@@ -219,9 +226,9 @@ Status check_owner(const FilePath& directory, const ClusterRecord& wanted,
     return error;
   }
   if (continues(wanted.principals, found.principals)) return {};
-  return unfit(directory, "expected principals " + wanted.principals + ", found " +
-                              found.principals +
-                              "; keep the principals in their order and add new ones last");
+  return edited(directory, "expected principals " + wanted.principals + ", found " +
+                               found.principals +
+                               "; keep the principals in their order and add new ones last");
 }
 
 void add_signatures(const Tables& tables, const InstanceRoute& route, PrincipalId self,
@@ -282,10 +289,10 @@ Result<ClusterRecord> merged_record(const FilePath& directory, const ClusterReco
   for (const auto& [name, object] : wanted.objects) {
     const std::string* before = predecessor_of(name, object, *found);
     if (before == nullptr) continue;
-    return unfit(directory, "object " + name +
-                                ": expected an unused object number, found the data of " + *before +
-                                " under number " + std::to_string(object.instance) + "; keep " +
-                                *before + " in its position and add new objects last");
+    return edited(directory, "object " + name +
+                                 ": expected an unused object number, found the data of " +
+                                 *before + " under number " + std::to_string(object.instance) +
+                                 "; keep " + *before + " in its position and add new objects last");
   }
   for (auto [name, written] : found->objects) {
     const auto object = wanted.objects.find(name);
@@ -300,18 +307,18 @@ Result<ClusterRecord> merged_record(const FilePath& directory, const ClusterReco
     }
     if (object == wanted.objects.end() || object->second == written) continue;
     if (const std::string why = misread_because(object->second, written); !why.empty()) {
-      return unfit(directory, "object " + name + ": " + why);
+      return edited(directory, "object " + name + ": " + why);
     }
     if (object->second.backend.starts_with("program ") &&
         object->second.backend != written.backend) {
-      return unfit_but_portable(directory, name, another_program(name, object->second, written));
+      return portable(name, edited(directory, another_program(name, object->second, written)));
     }
     if (object->second.type != written.type && is_ado(written)) {
-      return unfit_but_portable(directory, name, another_ado(name, object->second, written));
+      return portable(name, edited(directory, another_ado(name, object->second, written)));
     }
-    return unfit_but_portable(directory, name,
-                              "object " + name + ": expected " + in_words(object->second) +
-                                  ", found " + in_words(written));
+    return portable(name,
+                    edited(directory, "object " + name + ": expected " + in_words(object->second) +
+                                          ", found " + in_words(written)));
   }
   if (Status valid = check_signatures(directory, wanted, *found); !valid) return valid.error();
   return kept;

@@ -82,6 +82,7 @@ Greeter::Greeter(const Tables& tables, const Keys& keys, PrincipalId self,
       sealer_(std::make_unique<const Sealer>(tables, self, keys)) {}
 
 void Greeter::reload(const Reload& next) {
+  has_met_later_node_ = false;
   principals_ = digests_of_principals(tables_);
   objects_ = digests_of_objects(tables_);
   sealer_ = std::make_unique<const Sealer>(next, self_);
@@ -89,6 +90,11 @@ void Greeter::reload(const Reload& next) {
 
 Bytes Greeter::hello(HelloKind kind, PrincipalId to, std::uint64_t nonce,
                      std::uint64_t answered) const {
+  Bytes extensions;
+  if (answered != 0) {
+    extensions = extensions_;
+    Writer{extensions}.raw(identity_);
+  }
   Bytes greeting = encode_greeting({.kind = kind,
                                     .deployment = deployment_,
                                     .principals = all_of(principals_),
@@ -98,7 +104,7 @@ Bytes Greeter::hello(HelloKind kind, PrincipalId to, std::uint64_t nonce,
                                     .incarnation = incarnation_,
                                     .nonce = nonce,
                                     .answered = answered,
-                                    .extensions = answered == 0 ? ByteView{} : extensions_});
+                                    .extensions = extensions});
   const SharedBytes evidence =
       answered == 0 ? SharedBytes{} : seal(to, greeting).value_or(SharedBytes{});
   Writer{greeting}.bytes(evidence);
@@ -142,6 +148,7 @@ std::string Greeter::objection(const Hello& hello) const {
                   : "");
   }
   if (hello.principal.value >= all_of(principals_).count) {
+    has_met_later_node_ = has_met_later_node_ || hello.objects.count == 0;
     return "it is entry " + std::to_string(hello.principal.value + 1) +
            " of [principals], but this node's file has only " +
            std::to_string(principals_.size() - 1) +

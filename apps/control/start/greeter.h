@@ -42,6 +42,11 @@ class Greeter {
 
   /// Every sealed hello carries these bytes.
   void set_extensions(Bytes extensions) { extensions_ = std::move(extensions); }
+  /// These follow them.
+  void set_identity(Bytes identity) { identity_ = std::move(identity); }
+  bool has_identity() const { return !identity_.empty(); }
+  /// Whether a node that this one does not know has claimed to run a revision. It proves nothing.
+  bool has_met_later_node() const { return has_met_later_node_; }
 
   /// It is sealed when it answers a nonce.
   Bytes hello(HelloKind kind, PrincipalId to, std::uint64_t nonce, std::uint64_t answered) const;
@@ -76,6 +81,8 @@ class Greeter {
   Digests objects_;
   std::optional<std::uint64_t> origin_;
   Bytes extensions_;
+  Bytes identity_;
+  mutable bool has_met_later_node_ = false;
   std::unique_ptr<const Sealer> sealer_;
 };
 

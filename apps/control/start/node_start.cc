@@ -10,6 +10,8 @@
 namespace parley {
 namespace {
 
+constexpr std::string_view kept_document_file = "revision.0";
+
 /// The file alone would start an empty instance in place of one that `parley apply` has created.
 Status check_needs_no_revision(const std::vector<FilePath>& directories) {
   const auto was_applied = [](const auto& object) {
@@ -44,6 +46,20 @@ Result<revision::SharedRevision> revision_to_start(const std::vector<FilePath>& 
   if (!stored || *stored != nullptr) return stored;
   if (Status plain = check_needs_no_revision(directories); !plain) return plain.error();
   return stored;
+}
+
+Status keep_document(const FilePath& directory, const std::string& content) {
+  const Result<std::string> kept = (directory / kept_document_file).read();
+  return kept && *kept == content ? Status{}
+                                  : (directory / kept_document_file).replace(view_of(content));
+}
+
+std::optional<std::string> document_in_place_of(const ClusterRecord& of_file,
+                                                const FilePath& directory) {
+  const Result<std::string> kept = (directory / kept_document_file).read();
+  // A directory that never joined a history may have been made from a wrong file.
+  if (revision::read_history_ids(directory).empty()) return std::nullopt;
+  return kept && !check_directory(directory, of_file) ? std::optional{*kept} : std::nullopt;
 }
 
 Result<Founding> founding_rule(bool allows_founding, bool is_forced) {

@@ -15,6 +15,13 @@ Result<revision::SharedRevision> latest_revision(const std::vector<FilePath>& di
 /// The same for nodes that start together. Null: they may start from their file alone.
 Result<revision::SharedRevision> revision_to_start(const std::vector<FilePath>& directories);
 
+/// Until its first revision, a node keeps the document that it runs. It starts from that if its
+/// file has been edited for an apply, and no longer fits its data.
+Status keep_document(const FilePath& directory, const std::string& content);
+/// Nullopt if `of_file` fits the directory, or if no document is kept.
+std::optional<std::string> document_in_place_of(const ClusterRecord& of_file,
+                                                const FilePath& directory);
+
 Result<Founding> founding_rule(bool allows_founding, bool is_forced);
 
 /// Whether the backends of all objects in the store can fill the gaps between intact records.

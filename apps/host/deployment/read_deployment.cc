@@ -198,6 +198,24 @@ DeploymentReading read_deployment(const fs::path& file, const PluginSchemas& plu
   return read_deployment(SourceText{file.string(), std::move(*text)}, plugins, options);
 }
 
+Deployment configured_directories(const fs::path& file) {
+  Diagnostics ignored;
+  const TomlValue tree =
+      parse_toml(content_of(file, ignored).value_or(""), ignored).value_or(TomlValue{});
+  const TomlEntry* const table = tree.find("deployment");
+  const TomlEntry* const entry = table == nullptr ? nullptr : table->value.find("data_dir");
+  const TomlEntry* const principals = tree.find("principals");
+  Deployment found;
+  if (entry == nullptr || entry->value.kind != TomlValue::Kind::String || principals == nullptr)
+    return found;
+  const PluginSchemas none;
+  Reading reading{.plugins = none, .options = {}, .file = {}, .directory = file.parent_path()};
+  if (const auto path = decode_path(reading, "data_dir", entry->value)) found.data_dir = *path;
+  for (const TomlEntry& each : principals->value.entries)
+    found.principals.emplace_back().name = each.key;
+  return found;
+}
+
 std::vector<fs::path> configured_plugin_directories(const fs::path& file) {
   Diagnostics ignored;
   const std::optional<std::string> text = content_of(file, ignored);

@@ -90,6 +90,8 @@ void add_ado_objects(const DeploymentReading& reading, Catalogue& catalogue);
 /// What `plugins.directories` says, resolved, without any check: needed before
 /// plugins are known. Empty when the file cannot be read.
 std::vector<std::filesystem::path> configured_plugin_directories(const std::filesystem::path& file);
+/// Only `data_dir` and the names of the principals, whatever errors the rest of the file has.
+Deployment configured_directories(const std::filesystem::path& file);
 
 /// Letters, digits, '_' and '-', at most 63, not beginning with '-': names also
 /// become folders.

@@ -2,6 +2,7 @@
 #include "apps/host/keys/generate_keys.h"
 
 #include "apps/host/keys/certificate_files.h"
+#include "apps/host/keys/earlier_nodes.h"
 #include "apps/host/keys/key_file.h"
 #include "apps/host/keys/key_plan.h"
 #include "apps/host/keys/system_entropy.h"
@@ -181,12 +182,15 @@ class KeyGenerator {
 Result<GeneratedKeys> generate_keys(const Deployment& deployment, const Catalogue& catalogue,
                                     std::optional<PrincipalId> node) {
   GeneratedKeys keys;
+  const PrincipalSet earlier = existing_nodes(deployment);
   // First, because this fails on a machine without the CA, where no other key should be made.
   if (Status made = generate_certificates(deployment, node, keys); !made) return made.error();
   const Result<GeneratedKeys> others = generate_mechanism_keys(deployment, catalogue, node);
   if (!others) return others.error();
   keys.made.insert(keys.made.end(), others->made.begin(), others->made.end());
   keys.kept += others->kept;
+  if (Status recorded = record_earlier_nodes(deployment, earlier); !recorded)
+    return recorded.error();
   return keys;
 }
 

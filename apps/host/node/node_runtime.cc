@@ -122,7 +122,7 @@ Status NodeRuntime::open_control() {
       setup_.restart ? restart : Task{}});
   control_ = std::make_unique<NodeControl>(*environment_);
   calls_->attach(control_->codes());
-  driver_->attach(control_->codes());
+  driver_->attach(*control_);
   calls_->suspend_faulty(recovered_);
   return control_->prepare(recovered_);
 }

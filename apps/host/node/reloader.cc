@@ -202,6 +202,8 @@ Result<Reloader::Prepared> Reloader::prepare(const ReloadRequest& request) const
   prepared.message += changed.empty()
                           ? "no setting changed; read the keys, certificates and password again"
                           : "changed " + comma_separated(changed);
+  if (tables_->deployment.allow_founding != next.deployment.allow_founding)
+    prepared.message += "; allow_founding takes effect at the next start";
   if (!kept.empty()) {
     prepared.message += "; " + comma_separated(kept) +
                         " stays accepted until the next reload, for nodes that have not switched";

@@ -8,6 +8,9 @@
 //   POST /revision/members   the body is "OBJECT add NODE" or "OBJECT remove NODE"; likewise
 //   POST /revision/cancel
 //
+// With the query "details", the answer to a plan has them. With "details&number=N", the node also
+// refuses unless the plan makes revision N. Release 0.3.0 ignores the query.
+//
 // The answer is a ChangeView, or a reason with status 409 (refused) or 503 (unavailable).
 #pragma once
 
@@ -15,6 +18,15 @@
 #include "apps/control/revision/planner.h"
 
 namespace parley::revision {
+
+struct PlanDetails {
+  std::vector<std::string> losses{};  ///< Both are as in ChangePlan.
+  std::vector<std::string> edits{};
+};
+
+auto fields_of(MaybeConst<PlanDetails> auto& d) {
+  return std::tie(d.losses, d.edits);
+}
 
 struct ChangeView {
   std::uint64_t number = 0;
@@ -28,11 +40,12 @@ struct ChangeView {
   std::string failure{};
   std::vector<std::string> warnings{};
   std::map<std::string, std::uint64_t> memory_bytes{};
+  std::optional<PlanDetails> details{};
 };
 
 auto fields_of(MaybeConst<ChangeView> auto& v) {
   return std::tie(v.number, v.version, v.is_new, v.is_settled, v.is_trusted, v.steps, v.steps_done,
-                  v.detail, v.failure, v.warnings, v.memory_bytes);
+                  v.detail, v.failure, v.warnings, v.memory_bytes, v.details);
 }
 
 auto fields_of(MaybeConst<ChangeRequest> auto& r) {

@@ -53,7 +53,73 @@ void copy_entry(TomlValue& to, const TomlValue& from, std::string_view key) {
   if (const TomlEntry* entry = from.find(key)) to.entries.push_back(*entry);
 }
 
+std::string toml_string(const std::string& text) {
+  std::string quoted = "\"";
+  for (const std::uint8_t byte : view_of(text)) {
+    const bool is_plain = byte >= ' ' && byte != '"' && byte != '\\' && byte != 0x7F;
+    quoted +=
+        is_plain ? std::string(1, static_cast<char>(byte)) : "\\u00" + to_hex(ByteView{&byte, 1});
+  }
+  return quoted + '"';
+}
+
+/// Unlike toml_text, which is for messages, it loses nothing.
+std::string exact_text_of(const TomlValue& value) {
+  if (value.kind == TomlValue::Kind::String) return toml_string(value.text);
+  if (value.kind > TomlValue::Kind::String) return toml_text(value);
+  std::string text;
+  for (const TomlValue& item : value.items)
+    text += (text.empty() ? "" : ", ") + exact_text_of(item);
+  for (const TomlEntry& entry : value.entries)
+    text +=
+        (text.empty() ? "" : ", ") + toml_string(entry.key) + " = " + exact_text_of(entry.value);
+  return value.kind == TomlValue::Kind::Array ? '[' + text + ']' : '{' + text + '}';
+}
+
+/// The tables of an array go by their names, or else by their positions.
+void flatten_keys(const TomlValue& value, const std::string& path,
+                  std::map<std::string, std::string>& keys) {
+  const std::string prefix = path.empty() ? "" : path + '.';
+  if (!value.items.empty() && value.items.front().kind == TomlValue::Kind::Table) {
+    for (std::size_t i = 0; i < value.items.size(); ++i) {
+      const TomlEntry* const name = value.items[i].find("name");
+      flatten_keys(value.items[i],
+                   prefix + (name == nullptr ? std::to_string(i + 1) : name->value.text), keys);
+    }
+  } else if (value.entries.empty()) {
+    keys[path] = exact_text_of(value);
+  }
+  for (const TomlEntry& entry : value.entries) flatten_keys(entry.value, prefix + entry.key, keys);
+}
+
 }  // namespace
+
+std::string file_text_of(const TomlValue& tree) {
+  std::string text;
+  for (const TomlEntry& entry : tree.entries)
+    text += toml_string(entry.key) + " = " + exact_text_of(entry.value) + '\n';
+  return text;
+}
+
+std::vector<std::string> differences_between(const DocumentFiles& before,
+                                             const DocumentFiles& after) {
+  std::map<std::string, std::string> was;
+  std::map<std::string, std::string> now;
+  flatten_keys(tree_of_file(before.text).value_or(TomlValue{}), "", was);
+  flatten_keys(tree_of_file(after.text).value_or(TomlValue{}), "", now);
+  for (const auto& [key, value] : was) now.emplace(key, "(not set)");
+  std::vector<std::string> lines;
+  for (const auto& [key, value] : now) {
+    const std::string& earlier = was.emplace(key, "(not set)").first->second;
+    if (earlier != value)
+      lines.emplace_back(key).append(": ").append(earlier).append(" -> ").append(value);
+  }
+  for (const auto& [name, source] : after.sources) {
+    if (before.sources.contains(name) && before.sources.at(name) != source)
+      lines.push_back(name + ": the source has changed");
+  }
+  return lines;
+}
 
 ReadSourceFile DocumentFiles::recorder(const std::filesystem::path& file) {
   return [this, file](const std::string& name) {

@@ -35,4 +35,11 @@ bool defines_same_cluster(const std::string& left, const std::string& right);
 std::optional<TomlValue> with_own_settings(const std::string& applied, const std::string& own,
                                            bool own_rules);
 
+/// A file that has this tree.
+std::string file_text_of(const TomlValue& tree);
+
+/// A line for each key whose value differs, with both values, and for each source that differs.
+std::vector<std::string> differences_between(const DocumentFiles& before,
+                                             const DocumentFiles& after);
+
 }  // namespace parley::revision

@@ -51,7 +51,17 @@ Result<ChangePlanner> planner_of(const HttpRequest& request, const Deployment& d
   if (!change || (request.path != "/revision/plan" && request.path != "/revision/apply")) {
     return Error{ErrorCode::Configuration, "expected a request of `parley plan` or `parley apply`"};
   }
-  return planner_for(*change);
+  return ChangePlanner{
+      [plan = planner_for(*change), query = request.query](
+          const Revision& current, const Survey& survey, const DocumentReader& read) {
+        if (query.find("number=") == std::string::npos ||
+            query.ends_with("number=" + std::to_string(current.number + 1)))
+          return plan(current, survey, read);
+        return Result<ChangePlan>{
+            Error{ErrorCode::Configuration,
+                  "nothing was changed, because revision " + std::to_string(current.number) +
+                      " was applied after the plan was made; repeat the command"}};
+      }};
 }
 
 }  // namespace
@@ -69,12 +79,14 @@ void serve_revision(RevisionControl& revisions, const NodeEnvironment& node,
   const Result<ChangePlanner> planner = planner_of(request, node.tables().deployment);
   if (!planner) return respond(change_response(planner.error()));
   revisions.request(*planner, request.path != "/revision/plan",
-                    [respond](const Result<ChangePlan>& plan) {
+                    [respond, wants_details = request.query.starts_with("details")](
+                        const Result<ChangePlan>& plan) {
                       if (!plan) return respond(change_response(plan.error()));
                       ChangeView planned = change_view_of(plan->next);
                       planned.is_new = plan->is_new;
                       planned.warnings = plan->warnings;
                       planned.memory_bytes = plan->memory_bytes;
+                      if (wants_details) planned.details = {plan->losses, plan->edits};
                       respond(change_response(planned));
                     });
 }

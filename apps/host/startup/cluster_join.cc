@@ -3,6 +3,7 @@
 
 #include "apps/control/start/cluster_join.h"
 #include "apps/host/http/http_listener.h"
+#include "apps/host/keys/earlier_nodes.h"
 #include "apps/host/links/cluster_probe.h"
 #include "apps/host/node/host_log.h"
 #include "apps/host/os/log.h"
@@ -25,13 +26,12 @@ class JoiningHost final : private JoinEnvironment, private HostLog {
         self_(own.deployment.principals[node.value]) {}
 
   Status run(PrincipalId node, const PrincipalSet& local) {
+    JoinRule rule;
+    if (options_.owns_process && !options_.forces_founding)
+      rule = {!own_.deployment.allow_founding, earlier_nodes_of(own_.deployment, node)};
     ClusterJoin join{
-        *this,
-        own_.deployment,
-        node,
-        local,
-        local_file(own_.deployment.data_dir) / self_.name,
-        options_.owns_process && !options_.forces_founding && !own_.deployment.allow_founding};
+        *this, own_.deployment, node, local, local_file(own_.deployment.data_dir) / self_.name,
+        rule};
     for (;;) {
       const Result<std::string> reason = join.attempt();
       if (!reason) return reason.error();

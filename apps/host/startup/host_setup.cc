@@ -42,6 +42,7 @@ Result<HostOptions> host_options(RunningDeployment& file, const OpenedDeployment
   options.reload.revisions = &file;
   options.reload.applied = [&file](const std::shared_ptr<const Tables>& next) {
     file.on_applied(next);
+    file.keep_running_document();
   };
   if (!generates_keys) return options;
   if (const Status made = make_missing_keys(opened); !made) return made.error();

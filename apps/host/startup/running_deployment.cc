@@ -19,9 +19,13 @@ namespace {
 
 using revision::Revision;
 
+revision::DocumentFiles files_of(const revision::Document& document) {
+  return revision::decode_fields<revision::DocumentFiles>(view_of(document.content))
+      .value_or(revision::DocumentFiles{});
+}
+
 std::string applied_text_of(const revision::Document& document) {
-  const auto files = revision::decode_fields<revision::DocumentFiles>(view_of(document.content));
-  return files ? files->text : "";
+  return files_of(document).text;
 }
 
 /// A node reads an applied file with its own [deployment] table, which would hide another name.
@@ -81,17 +85,86 @@ std::variant<OpenedDeployment, int> RunningDeployment::open(const std::vector<st
                                                             std::string* problems,
                                                             std::string* warnings) {
   auto opening = open_file(problems, warnings);
-  OpenedDeployment* const own = std::get_if<OpenedDeployment>(&opening);
-  if (own == nullptr) return opening;
+  if (std::holds_alternative<int>(opening)) {
+    std::optional<OpenedDeployment> applied = open_despite_errors(nodes);
+    if (!applied) return opening;
+    if (problems != nullptr && warnings != nullptr) *warnings += std::exchange(*problems, {});
+    opening = *std::move(applied);
+  }
+  OpenedDeployment* const own = &std::get<OpenedDeployment>(opening);
   set_log_level(own->deployment.log_level);
   set_log_format(own->deployment.log_format);
   data_dir_ = own->deployment.data_dir;
+  directories_ = node_directories(own->deployment, nodes);
   first_node_ = nodes.empty() ? own->deployment.principals.front().name : nodes.front();
   Result<OpenedDeployment> opened = open_revision(std::move(*own), nodes);
   if (opened) return std::move(*opened);
   if (problems == nullptr) return fail(opened.error());
   *problems += opened.error().message;
   return exit_code::of(opened.error().code);
+}
+
+/// The revision has its own nodes, instances and sources, so errors in those of the file do not
+/// count.
+std::optional<OpenedDeployment> RunningDeployment::open_despite_errors(
+    const std::vector<std::string>& nodes) {
+  const Deployment places = configured_directories(path());
+  if (places.data_dir.empty()) return std::nullopt;
+  const auto stored = latest_revision(node_directories(places, nodes));
+  if (!stored || *stored == nullptr) return std::nullopt;
+  data_dir_ = places.data_dir;
+  Result<OpenedDeployment> opened = reader(offered_.own.text).open(**stored);
+  if (!opened) return std::nullopt;
+  log_warning("parley",
+              fmt::format("starting from revision {}, which the errors of {} do not affect",
+                          (*stored)->number, path().string()));
+  return std::move(*opened);
+}
+
+std::optional<OpenedDeployment> RunningDeployment::open_kept_document(
+    const OpenedDeployment& own, const std::vector<std::string>& nodes) {
+  const FilePath& directory = directories_.front();
+  if (!directory.is_directory()) return std::nullopt;
+  const auto record_under = [&](const OpenedDeployment& opened) -> std::optional<ClusterRecord> {
+    const auto tables = opened.tables();
+    const auto first = chosen_nodes(opened.deployment, {first_node_});
+    if (!tables || !first || !chosen_nodes(opened.deployment, nodes)) return std::nullopt;
+    return cluster_record(**tables, first->front());
+  };
+  const std::optional<ClusterRecord> of_file = record_under(own);
+  const auto content = of_file ? document_in_place_of(*of_file, directory) : std::nullopt;
+  auto kept =
+      content ? revision::decode_fields<revision::DocumentFiles>(view_of(*content)) : std::nullopt;
+  if (!kept || revision::defines_same_cluster(kept->text, offered_.own.text)) return std::nullopt;
+  for (const bool own_rules : {true, false}) {
+    const auto tree = revision::with_own_settings(kept->text, offered_.own.text, own_rules);
+    const revision::DocumentFiles merged{revision::file_text_of(tree.value_or(TomlValue{})),
+                                         kept->sources};
+    std::string problems;
+    OpenOptions options = file_.reload_options();
+    options.problems = &problems;
+    options.text = &merged.text;
+    options.read_source = merged.player(path());
+    auto opening = open_deployment(path(), options);
+    OpenedDeployment* const opened = std::get_if<OpenedDeployment>(&opening);
+    const auto record = opened == nullptr ? std::nullopt : record_under(*opened);
+    if (!record || !check_directory(directory, *record)) continue;
+    offered_.own = merged;
+    log_warning(first_node_,
+                "starting with the nodes and instances of the last start, because those of " +
+                    path().string() + " do not fit the data; `parley apply` makes that change");
+    return std::move(*opened);
+  }
+  return std::nullopt;
+}
+
+void RunningDeployment::keep_running_document() const {
+  if (running_.revision != nullptr) return;
+  const std::string content{text_of(revision::encode_fields(running_.own))};
+  for (const FilePath& directory : directories_) {
+    const Status kept = directory.is_directory() ? keep_document(directory, content) : Status{};
+    if (!kept) log_warning(first_node_, kept.error().message);
+  }
 }
 
 Result<OpenedDeployment> RunningDeployment::open_revision(OpenedDeployment own,
@@ -107,7 +180,7 @@ Result<OpenedDeployment> RunningDeployment::open_revision(OpenedDeployment own,
   }
   const auto stored = revision_to_start(node_directories(own.deployment, nodes));
   if (!stored) return stored.error();
-  if (*stored == nullptr) return own;
+  if (*stored == nullptr) return open_kept_document(own, nodes).value_or(std::move(own));
   offered_.revision = *stored;
   const Revision& latest = **stored;
   if (!revision::defines_same_cluster(offered_.own.text,
@@ -224,8 +297,13 @@ Result<revision::ChangePlan> RunningDeployment::plan(const revision::SharedRevis
   cache_.clear();
   const Result<Revision> from = current == nullptr ? first_revision() : *current;
   if (!from) return from.error();
-  const revision::DocumentReader read_document = [this](const revision::Document& document) {
-    return reader(own_text_for(document)).read(document);
+  const revision::DocumentReader read_document = [&](const revision::Document& document) {
+    // A document that the cluster runs has its numbers, and is read with the settings that run.
+    const bool is_running =
+        std::ranges::any_of(from->documents, [&](const revision::Document& each) {
+          return each.content == document.content && each.instances == document.instances;
+        });
+    return reader(is_running ? running_.own.text : own_text_for(document)).read(document);
   };
   Result<revision::ChangePlan> made = planning(*from, read_document);
   if (!made) return made;
@@ -241,6 +319,8 @@ Result<revision::ChangePlan> RunningDeployment::plan(const revision::SharedRevis
     if (auto repeated = planning(incomplete, read_document)) made = std::move(repeated);
   }
   warn_of_rebuilt_plugins(*made);
+  made->edits = revision::differences_between(files_of(from->documents.back()),
+                                              files_of(made->next.documents.back()));
   if (made->next.number == from->number) return made;
   if (Status fits = check_plan(*from, *made, will_apply); !fits) return fits.error();
   return made;
@@ -278,7 +358,8 @@ Status RunningDeployment::check_plan(const Revision& current, revision::ChangePl
   for (const Result<OpenedDeployment>* each : {&before, &during, &after}) {
     if (!*each) return each->error();
   }
-  const PrincipalSet nodes = current.present() - plan.next.excused;
+  // A node that has never joined may get other addresses, which corrects a mistyped one.
+  const PrincipalSet nodes = current.nodes_in(revision::NodeStage::Joined) - plan.next.excused;
   if (Status fits = check_transition(*before, *during, nodes); !fits) return fits;
   if (Status fits = check_transition(*during, *after, nodes); !fits) return fits;
   return will_apply && has_all_nodes_here(plan.next, data_dir_) ? make_missing_keys(*during)

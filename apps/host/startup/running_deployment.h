@@ -29,6 +29,9 @@ class RunningDeployment final : public revision::RevisionSource {
   /// The nodes have taken what `open`, `reread` or `deployment_for` returned last.
   void on_applied(std::shared_ptr<const Tables> tables);
 
+  /// Precondition: the nodes have claimed their directories for what they have taken.
+  void keep_running_document() const;
+
   Result<revision::ChangePlan> plan(const revision::SharedRevision& current,
                                     const Planning& planning, bool will_apply) override;
   Result<RereadDeployment> deployment_for(revision::SharedRevision next, bool check_only) override;
@@ -44,6 +47,9 @@ class RunningDeployment final : public revision::RevisionSource {
   std::variant<OpenedDeployment, int> open_file(std::string* problems, std::string* warnings);
   Result<OpenedDeployment> open_revision(OpenedDeployment own,
                                          const std::vector<std::string>& nodes);
+  std::optional<OpenedDeployment> open_despite_errors(const std::vector<std::string>& nodes);
+  std::optional<OpenedDeployment> open_kept_document(const OpenedDeployment& own,
+                                                     const std::vector<std::string>& nodes);
   RevisionReader reader(const std::string& own_text) {
     return {file_, own_text, data_dir_, cache_};
   }
@@ -57,6 +63,7 @@ class RunningDeployment final : public revision::RevisionSource {
   RevisionReader::Cache cache_;  ///< Cleared when the operator may have replaced a plugin.
   std::string data_dir_;
   std::string first_node_;  ///< Names the process's folder of kept plugins.
+  std::vector<FilePath> directories_;
   JoinOptions joining_;
   Version offered_;
   Version running_;

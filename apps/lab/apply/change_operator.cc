@@ -18,6 +18,8 @@ ChangeOperator::ChangeOperator(RunContext& run)
 void ChangeOperator::prepare_hosts(Change& change) {
   for (const PrincipalId node : std::exchange(change.added, {}).members()) {
     give_file(node, change.document);
+    if (run_.simulator.options().operator_mutation != OperatorMutation::AnyNodeFounds)
+      run_.nodes.machine(node).earlier_nodes = run_.latest.principal_names();
     for (const PrincipalId earlier : removed_.members()) {
       if (run_.plan.has_operator && run_.name(earlier) == run_.name(node))
         run_.world.disk(node) = run_.world.disk(earlier);
@@ -32,10 +34,10 @@ void ChangeOperator::prepare_hosts(Change& change) {
   ++run_.notes["apply_plugin_upgraded"];
 }
 
-/// An operator who makes no mistakes with files sets allow_founding = false in every later one.
 void ChangeOperator::give_file(PrincipalId node, std::size_t document) {
   run_.nodes.machine(node).files.document = document;
-  run_.nodes.machine(node).forbids_founding = !run_.plan.has(FaultClass::WrongFile);
+  const Result<DeploymentVersion> file = run_.nodes.tables().of_file({document});
+  run_.nodes.machine(node).forbids_founding = file && !file->tables->deployment.allow_founding;
 }
 
 PrincipalSet ChangeOperator::known_down() const {

@@ -55,7 +55,9 @@ StepFaults::StepFaults(RunContext& run, const HandoverWatch& watch) : run_(run),
   // The movers then have to unseal the source.
   if (prng_.below(2) == 0 && run.plan.has(FaultClass::Partition))
     armed_.emplace_back("seal", &StepFaults::stall_successor);
-  arm(storage_fault_.has_value(), aimed_steps.size(), &StepFaults::damage_some_disk);
+  // Only one disk is damaged at a time, so some runs leave it to a power failure.
+  arm(storage_fault_ && (run.seed % 4 == 0 || !run.plan.has(FaultClass::PowerFailure)),
+      aimed_steps.size(), &StepFaults::damage_some_disk);
   // Byzantine nodes know only the instances of a script that is never cancelled.
   arm(prng_.below(3) == 0 && !run.plan.faults.empty() && run.faulty.empty(), mover_steps_count,
       &StepFaults::cancel);

@@ -33,6 +33,12 @@ Status Installation::keep(const KeptPlugins::Versions& versions, PluginBuild bui
       }));
 }
 
+void Installation::prefer_kept_document(const Tables& of_file, PrincipalId self) {
+  const auto kept = document_in_place_of(cluster_record(of_file, self, {}), machine().directory());
+  if (kept && std::exchange(at_start_.document, std::stoul(*kept)) != std::stoul(*kept))
+    cluster_.hosts().mark(CoverageMark::KeptFileUsed);
+}
+
 Result<DeploymentVersion> Installation::open(const revision::SharedRevision& revision) {
   const std::size_t settings = machine().files.settings;
   if (revision == nullptr)
@@ -75,7 +81,11 @@ Status Installation::claim(const Tables& tables, PrincipalId self, bool check_on
 
 Status Installation::on_running(const Tables& tables, const revision::SharedRevision& revision) {
   revision_ = revision;
-  if (revision == nullptr) return {};
+  if (revision == nullptr) {
+    static_cast<void>(
+        keep_document(machine().directory(), std::to_string(at_start_.document)).ok());
+    return {};
+  }
   for (const FilePath& folder : kept().unused(cluster_.tables().name_of(node_), *revision))
     (folder / "build").discard();
   std::optional<ClusterRecord> record = read_intact_record(machine().directory());

@@ -16,6 +16,8 @@ class Installation {
       : cluster_(cluster), node_(node), at_start_(cluster.machine(node).files) {}
 
   const HostFiles& at_start() const { return at_start_; }
+  /// Goes back to the document of the last start, if these tables do not fit the directory.
+  void prefer_kept_document(const Tables& of_file, PrincipalId self);
   /// Null: the file alone. It uses the host's current settings, and keeps the plugins.
   Result<DeploymentVersion> open(const revision::SharedRevision& revision);
   Result<revision::Contents> read(const revision::Document& document);

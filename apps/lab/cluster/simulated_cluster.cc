@@ -195,9 +195,9 @@ std::optional<PrincipalId> SimulatedCluster::link(PrincipalId from, PrincipalId 
            "refused by " + tables_.name_of(to) + ": " + greetings.error().message);
     return std::nullopt;
   }
-  control(to).codes().on_peer_greeted(dialler, greetings->of_dialler);
+  control(to).on_peer_greeted(dialler, greetings->of_dialler);
   if (slots_[from.value].process != nullptr)
-    control(from).codes().on_peer_greeted(endpoint(to).self(), greetings->of_acceptor);
+    control(from).on_peer_greeted(endpoint(to).self(), greetings->of_acceptor);
   return dialler;
 }
 
@@ -206,7 +206,7 @@ PrincipalId SimulatedCluster::node_called(PrincipalId sender, PrincipalId princi
 }
 
 bool SimulatedCluster::admits(PrincipalId node, const Arrived& arrived) {
-  return !setting_.has_whole_nodes || control(node).codes().admit(arrived);
+  return !setting_.has_whole_nodes || control(node).admit(arrived);
 }
 
 bool SimulatedCluster::are_connected(PrincipalId one, PrincipalId other) {

@@ -42,6 +42,9 @@ struct SimulatedMachine {
   HostFiles files{};
   bool lacks_file = false;
   bool forbids_founding = false;
+  std::vector<std::string> earlier_nodes{};  ///< As in JoinRule.
+  bool guards_revisions = true;
+  bool asks_only_known_peers = false;
   bool forces_founding = false;
   bool lacks_history_ids = false;  ///< Like release 0.2.0.
   unsigned holds = 0;              ///< It does not start while anything holds it down.

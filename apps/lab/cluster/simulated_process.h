@@ -51,6 +51,7 @@ class SimulatedProcess final : private NodeEnvironment,
   RevisionLoader* revision_loader() override {
     return cluster_.tables().sources().read ? this : nullptr;
   }
+  bool guards_revisions() const override { return cluster_.machine(node_).guards_revisions; }
   bool has_noted(InstanceId instance, std::string_view ending) const override;
   bool restart() override;
   void shut_down(const Error& reason) override;

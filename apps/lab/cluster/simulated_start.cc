@@ -12,6 +12,8 @@ Result<std::unique_ptr<Endpoint>> SimulatedStart::attempt() {
   if (!waiting->empty()) return std::unique_ptr<Endpoint>{};
   const auto stored = revision_to_start({cluster_.machine(node_).directory()});
   if (!stored) return stored.error();
+  if (const auto number = own_number(file_.tables->deployment); number && *stored == nullptr)
+    installation_.prefer_kept_document(*file_.tables, *number);
   const Result<DeploymentVersion> version = installation_.open(*stored);
   if (!version) return version.error();
   const Result<PrincipalId> self = own_number(version->tables->deployment);
@@ -42,7 +44,7 @@ Result<std::string> SimulatedStart::join() {
     if (!self) return std::string{};  // A node that is being removed is no longer in the file.
     JoinEnvironment& environment = *this;
     join_.emplace(environment, file_.tables->deployment, *self, PrincipalSet{*self},
-                  machine.directory(), machine.forbids_founding);
+                  machine.directory(), JoinRule{machine.forbids_founding, machine.earlier_nodes});
   }
   Result<std::string> waiting = join_->attempt();
   // The store is not among the files, but goes wherever its directory is moved.
@@ -77,6 +79,8 @@ std::optional<PrincipalId> SimulatedStart::answering_node(const Deployment& file
 std::map<PrincipalId, ClusterHint> SimulatedStart::probe(const PrincipalSet& peers,
                                                          Duration /*patience*/) {
   std::map<PrincipalId, ClusterHint> hints;
+  SimulatedMachine& machine = cluster_.machine(node_);
+  if (machine.asks_only_known_peers && (machine.directory() / "revision").is_file()) return hints;
   for (const PrincipalId peer : peers.members()) {
     if (const auto node = answering_node(file_.tables->deployment, peer))
       hints[peer] = cluster_.endpoint(*node).greeter().hint();

@@ -56,6 +56,8 @@ class AdviceFollower final : public Workload {
       if (run_.latest.number == 0) return on_exited(node, {ErrorCode::Io, message});
     } else if (says(message, "put it back")) {
       if (run_.storage.put_back(node)) count(node, "directory_put_back");
+    } else if (says(message, "never been ready")) {
+      if (!has_voted_.contains(node) && !run_.storage.is_stray(node)) move_data_away(node, message);
     } else if (says(message, "move the old data away") && !run_.storage.is_stray(node)) {
       move_data_away(node, message);
     }
@@ -70,6 +72,8 @@ class AdviceFollower final : public Workload {
     };
     if (!has_voted_.contains(node) || std::ranges::none_of(run_.objects(), is_stored) ||
         run_.storage.losses().contains(node)) {
+      // Its peers may have met it, and then take it for a member that has lost its disk.
+      if (!run_.storage.losses().contains(node)) run_.storage.on_loss(node, DataLoss::Unbounded);
       run_.world.disk(node) = Disk{true};
     } else if (!run_.storage.wipe(node)) {
       run_.violate(Violation{

@@ -144,7 +144,7 @@ void SimulatedOperator::add_upgrade() {
 
 /// Empties as many disks as the cluster tolerates, and starts their nodes out of reach of the rest.
 void SimulatedOperator::add_emptied_disks() {
-  const PrincipalSet founders = run_.objects().front().membership->members;
+  const PrincipalSet founders = run_.objects().front().get().membership->members;
   add_action([this, nodes = shuffled(prng_.below(3) == 0 ? all_ : founders)] {
     for (const PrincipalId node : nodes) {
       if (empty_disk(node)) emptied_.insert(node);

@@ -9,23 +9,29 @@ namespace parley::operations {
 namespace {
 
 constexpr int restores_per_span = 4;
-/// A backup dates a write by when its own replica applies it.
-constexpr Duration restore_time_error_max = 500ms;
 
 std::string fault_of_restore(const RunContext& run, MarkerWrites& markers,
                              const ObjectEntry& object, const RestoredState& restored) {
   const Duration time = static_cast<std::int64_t>(restored.time_ms) * 1ms;
   const std::vector<MarkerWrites::Marker>& written = markers.acknowledged(object);
   const std::vector<bool> present = markers.find_in(object, *restored.state);
+  // A method without a timestamp is dated by when the backup's own replica applies it.
+  const bool has_timestamps = std::ranges::any_of(run.nodes.running(), [&](PrincipalId node) {
+    const auto sources =
+        backup_sources(run.hosts.service(node), *backup_settings_of(run.simulator));
+    return sources.contains(object.name) && sources.at(object.name).has_timestamps;
+  });
+  const Duration error_max =
+      has_timestamps ? 500ms : std::int64_t{BackupRecorder::lag_max_ms} * 1ms;
   // Whatever its time, a state has every write that was acknowledged before its latest one began.
   const bool knows_time = !run.plan.has(FaultClass::WallClockJump);
-  Duration complete_to = knows_time ? time - restore_time_error_max : Duration{};
+  Duration complete_to = knows_time ? time - error_max : Duration{};
   for (std::size_t i = 0; i < present.size(); ++i) {
     if (present[i]) complete_to = std::max(complete_to, written[i].sent_at);
   }
   for (std::size_t i = 0; i < present.size(); ++i) {
     const MarkerWrites::Marker& marker = written[i];
-    const bool may_be_present = !knows_time || marker.sent_at < time + restore_time_error_max;
+    const bool may_be_present = !knows_time || marker.sent_at < time + error_max;
     if (present[i] ? may_be_present : marker.acknowledged_at >= complete_to) continue;
     return "the copy of " + restored.node +
            (present[i] ? " has the later key " : " lacks the acknowledged key ") + marker.key;

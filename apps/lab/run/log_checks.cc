@@ -36,7 +36,8 @@ class LogChecks final : public Workload {
       if (loss.found == DataLoss::None && loss.redundancy == Redundancy::Exceeded)
         checks_refinement_ = false;
     }
-    if (!checks_refinement_ || run_.storage.must_refuse(node)) return;
+    if (!checks_refinement_ || on_other_file_.contains(node) || run_.storage.must_refuse(node))
+      return;
     for (const NodeOutput::Noted& noted : output.notes) {
       if (refinement_.of(noted.instance) != nullptr) ++run_.covered.backend_events;
     }
@@ -54,6 +55,11 @@ class LogChecks final : public Workload {
   }
 
   void on_booted(PrincipalId node) override {
+    const Tables& own = run_.nodes.tables_of(node);
+    on_other_file_.erase(node);
+    if (run_.script != nullptr && own.deployment.revision == 0 &&
+        instances_digest(own) != instances_digest(run_.tables))
+      on_other_file_.insert(node);
     if (run_.storage.losses().contains(node))
       std::erase_if(copies_, [&](const auto& each) { return each.first == node; });
   }
@@ -109,6 +115,7 @@ class LogChecks final : public Workload {
   std::map<InstanceId, std::pair<std::uint64_t, PrincipalId>> ids_;
   std::set<std::pair<PrincipalId, InstanceId>> compared_;
   std::set<std::pair<PrincipalId, InstanceId>> copies_;
+  PrincipalSet on_other_file_;  ///< Their instance numbers stand for other backends or members.
   std::uint64_t comparisons_ = 0;
 };
 

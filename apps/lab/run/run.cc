@@ -46,6 +46,9 @@ class Run final : private ClusterObserver {
     for (PrincipalId node{0}; node.value < world_.nodes_count(); ++node.value) {
       cluster_.machine(node).lacks_history_ids = mutation == OperatorMutation::NoHistoryIds;
       cluster_.machine(node).forces_founding = mutation == OperatorMutation::OldFoundingRule;
+      cluster_.machine(node).guards_revisions = mutation != OperatorMutation::UnguardedRevision;
+      cluster_.machine(node).asks_only_known_peers =
+          mutation == OperatorMutation::AsksOnlyKnownPeers;
     }
     cluster_.add(*this);
     add_workloads();

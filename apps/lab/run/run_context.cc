@@ -13,6 +13,14 @@ void RunContext::add_checks(RunReport& to, const std::vector<CheckTally>& checks
             : CheckTally{.instance = each.instance, .name = each.name, .why_not = disabled});
 }
 
+std::vector<std::reference_wrapper<const InstanceRoute>> RunContext::objects() const {
+  std::vector<std::reference_wrapper<const InstanceRoute>> routes;
+  routes.reserve(current->deployment.objects.size());
+  for (const ObjectEntry& object : current->deployment.objects)
+    routes.emplace_back(*current->instance(object.instance));
+  return routes;
+}
+
 bool RunContext::is_handing_over() const {
   return latest.step() != nullptr && latest.step()->kind == revision::StepKind::Handover;
 }

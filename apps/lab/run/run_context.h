@@ -62,9 +62,7 @@ struct RunContext {
   }
   Duration ticks(std::uint32_t count) const { return plan.tick * std::int64_t{count}; }
 
-  std::span<const InstanceRoute> objects() const {
-    return std::span{current->instances}.first(current->deployment.objects.size());
-  }
+  std::vector<std::reference_wrapper<const InstanceRoute>> objects() const;
   const std::string& name(PrincipalId node) const { return nodes.tables().name_of(node); }
   bool is_handing_over() const;
   bool votes(PrincipalId node, InstanceId object) const;

@@ -89,9 +89,7 @@ std::vector<CheckTally> built_in_checks(const Simulator& simulator, const Plan& 
     if (!plan.expect_progress) disabled = "disabled by progress = false in the plan";
     const bool is_awaited = run.callers > 0 || !deployment.topologies.empty();
     add("progress_after_heal", covered.is_healed && is_awaited && covered.excuse.empty() ? 1 : 0,
-        "run",
-        covered.excuse.empty() ? "no run had a caller to wait for after the faults were healed"
-                               : "no run ended without an excuse");
+        "run", "no run had a caller to wait for after the faults were healed");
     if (!covered.excuse.empty()) checks.back().remarks[covered.excuse] = 1;
   }
   return checks;

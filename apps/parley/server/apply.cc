@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <fmt/core.h>
+#include <unistd.h>
 
 #include <cstdio>
+#include <iostream>
 
 #include "apps/host/deployment/text_file.h"
 #include "apps/host/revision/document.h"
@@ -25,6 +27,7 @@ struct ApplyOptions {
   bool cancels = false;
   bool no_wait = false;
   bool json = false;
+  bool is_confirmed = false;
 };
 
 bool changes_nothing(const revision::ChangeView& plan) {
@@ -37,6 +40,11 @@ void print_change_plan(const revision::ChangeView& plan) {
     for (std::size_t i = 0; i < plan.steps.size(); ++i) {
       fmt::print("  {}. {}{}\n", i + 1, plan.steps[i], i < plan.steps_done ? " (done)" : "");
     }
+  }
+  if (plan.details && !plan.details->edits.empty()) {
+    fmt::print(
+        "Changed keys (a node takes addresses, paths, limits and rules only from its own file):\n");
+    for (const std::string& edit : plan.details->edits) fmt::print("  {}\n", edit);
   }
   std::string memory;
   for (const auto& [node, bytes] : plan.memory_bytes) {
@@ -59,6 +67,8 @@ void print_change_json(const revision::ChangeView& plan, const revision::ChangeV
   out.end_array().key("memory_bytes").begin_object();
   for (const auto& [node, bytes] : plan.memory_bytes) out.key(node).number(bytes);
   out.end_object().key("warnings").texts(plan.warnings).key("failure").text(last.failure);
+  if (plan.details)
+    out.key("edits").texts(plan.details->edits).key("losses").texts(plan.details->losses);
   fmt::print("{}", out.end_object().take());
 }
 
@@ -110,6 +120,30 @@ DeploymentReading read_applied_file(ApplyOptions& options) {
   return reading;
 }
 
+/// Shows a destructive plan, and asks. Returns the query that limits the apply to that plan.
+Result<std::string> confirm_change(ChangeClient& client, std::string_view request,
+                                   bool& has_shown) {
+  const Result<revision::ChangeView> base = client.current();
+  if (!base) return base.error();
+  const Result<revision::ChangeView> plan = client.request("plan?details", request);
+  if (!plan) return plan.error();
+  // A node of 0.3.0 names no losses.
+  const auto removes_node = [](const std::string& step) { return step.starts_with("remove node"); };
+  has_shown = plan->details ? !plan->details->losses.empty()
+                            : plan->is_new && (!plan->warnings.empty() ||
+                                               std::ranges::any_of(plan->steps, removes_node));
+  if (has_shown) {
+    print_change_plan(*plan);
+    const revision::PlanDetails details = plan->details.value_or(revision::PlanDetails{});
+    for (const std::string& loss : details.losses) fmt::print("Destructive: {}\n", loss);
+    fmt::print("Type yes to apply it: ");
+    static_cast<void>(std::fflush(stdout));
+    if (std::string answer; !std::getline(std::cin, answer) || answer != "yes")
+      return Error{ErrorCode::Configuration, "nothing was changed"};
+  }
+  return "?details&number=" + std::to_string(base->number + 1);
+}
+
 int plan_or_apply(ApplyOptions& options) {
   const std::optional<Duration> timeout = parse_duration(options.timeout);
   if (!timeout) {
@@ -125,11 +159,18 @@ int plan_or_apply(ApplyOptions& options) {
     if (!known) return fail(exit_code::usage, known.error().message, options.json);
   }
   ChangeClient client{*reading.deployment, options.node};
-  const char* const action = options.applies ? "apply" : "plan";
-  const Result<revision::ChangeView> plan = client.request(
-      options.cancels ? "cancel" : action, text_of(revision::encode_fields(options.change)));
+  const std::string request{text_of(revision::encode_fields(options.change))};
+  const bool asks = options.applies && !options.cancels && !options.json && !options.is_confirmed &&
+                    ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1;
+  bool has_shown = false;
+  const Result<std::string> query =
+      asks ? confirm_change(client, request, has_shown) : std::string{"?details"};
+  if (!query) return fail(query.error());
+  const std::string action = (options.applies ? "apply" : "plan") + *query;
+  const Result<revision::ChangeView> plan =
+      client.request(options.cancels ? "cancel" : action, request);
   if (!plan) return fail(plan.error(), options.json);
-  if (!options.json && !options.cancels) print_change_plan(*plan);
+  if (!options.json && !options.cancels && !has_shown) print_change_plan(*plan);
   const auto last = options.applies && !options.no_wait ? client.follow(*plan, *timeout) : plan;
   if (!last) return fail(last.error(), options.json);
   const ApplyEnding ending = ending_of_apply(options, *plan, *last);
@@ -182,6 +223,8 @@ void add_apply(CLI::App& app, Action& action) {
   const std::shared_ptr<ApplyOptions> options = add_change_options(*verb, action);
   options->applies = true;
   verb->add_flag("--cancel", options->cancels, "Abandon the remaining steps of the current change");
+  verb->add_flag("-y,--yes", options->is_confirmed,
+                 "Do not ask at a terminal before a destructive change");
   verb->add_flag("--no-wait", options->no_wait, "Return once the cluster has accepted the change");
   verb->add_option("--timeout", options->timeout, "Stop following after this time, such as 10m");
 }

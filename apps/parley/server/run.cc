@@ -64,6 +64,7 @@ std::optional<int> run_once(const RunOptions& options) {
   setup->can_restart = true;
   Result<std::unique_ptr<Host>> host = Host::open(std::move(*setup));
   if (!host) return fail(host.error());
+  file.keep_running_document();
   if (const Status done = (*host)->run(); !done) {
     const int code = fail(done.error());
     return (*host)->found_violation() ? exit_code::check_failed : code;

@@ -134,14 +134,24 @@ PrincipalSet RecoveryGuard::first_peers() const {
   return peers;
 }
 
+bool RecoveryGuard::has_unrepaired_loss() const {
+  return std::ranges::any_of(objects_, [&](const Guarded& each) {
+    const auto lost = own_.recoveries.find(each.route->id);
+    return lost != own_.recoveries.end() && !lost->second.last_append_only;
+  });
+}
+
 std::vector<HistoryCheck::ObjectView> RecoveryGuard::object_views() const {
+  // The lost disk may also have held an object that the node has started since, such as a
+  // successor. Traces of 0.3.0 lack this rule.
+  const bool may_have_lost_any = !tables_->deployment.founded.empty() && has_unrepaired_loss();
   std::vector<HistoryCheck::ObjectView> views;
   for (const Guarded& each : objects_) {
     const auto found = at_start_.find(each.route->id);
     const auto lost = own_.recoveries.find(each.route->id);
-    views.push_back({each.route, each.members, found != at_start_.end() && found->second > 0,
-                     each.last > 0,
-                     lost != own_.recoveries.end() && !lost->second.last_append_only});
+    views.push_back(
+        {each.route, each.members, found != at_start_.end() && found->second > 0, each.last > 0,
+         may_have_lost_any || (lost != own_.recoveries.end() && !lost->second.last_append_only)});
   }
   return views;
 }

@@ -86,6 +86,8 @@ class RecoveryGuard final : public Machine {
 
   Participation participation(InstanceId instance) const;
   bool has_lost(InstanceId instance) const { return histories_ && histories_->has_lost(instance); }
+  /// Whether some object has yet to make up for a loss of more than the last append.
+  bool has_unrepaired_loss() const;
   /// Set once a loss of more than the last append is known in this start.
   const std::optional<Loss>& loss() const { return loss_; }
   const std::map<PrincipalId, StalePeer>& stale_peers() const { return stale_peers_; }

@@ -126,6 +126,8 @@ void HistoryExchange::add_objects(std::span<const ObjectView> objects, bool is_r
                                .bystanders = bystanders_of(*tables_, route),
                                .recovers = route.on_data_loss == OnDataLoss::Recover},
         stored_.contains(route.id) ? stored_.at(route.id) : implied);
+    if (std::ranges::count(tables_->deployment.founded, route.id) > 0)
+      objects_.at(route.id).on_founded_before(founding_);
   }
 }
 

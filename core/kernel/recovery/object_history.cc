@@ -126,7 +126,7 @@ bool ObjectHistory::may_agree(const Surroundings& peers) const {
 /// still runs an earlier release.
 bool ObjectHistory::is_quorum(const PrincipalSet& nodes) const {
   if (state_.stage == Stage::Unidentified) return nodes.includes(members_->members);
-  return (nodes & founders()).size() >= majority(founders().size());
+  return (nodes & founders()).size() >= founders_needed();
 }
 
 /// This node, and the peers that are in the same situation.

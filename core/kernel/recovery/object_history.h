@@ -45,6 +45,12 @@ class ObjectHistory {
   /// As HistoryCheck::advance.
   std::optional<PrincipalId> advance(const HistoryCheck::ObjectView& view,
                                      const Surroundings& peers);
+  /// The object has had a history. It is founded again only if `founding` allows that, and unless
+  /// that is forced, only if every host is empty.
+  void on_founded_before(Founding founding) {
+    setting_.founding = founding;
+    needs_all_founders_ = founding != Founding::Forced;
+  }
   void on_timer() { ++idle_ticks_; }
   void encode(StateWriter& out) const;
 
@@ -55,7 +61,10 @@ class ObjectHistory {
   PrincipalSet awaited(const Surroundings& peers) const;
 
   Founding founding() const { return setting_.founding; }
-  /// A majority of these nodes founds a history.
+  std::size_t founders_needed() const {
+    return needs_all_founders_ ? founders().size() : majority(founders().size());
+  }
+  /// So many of these nodes found a history.
   const PrincipalSet& founders() const {
     return setting_.founding == Founding::Forced ? setting_.initial : electorate_;
   }
@@ -86,6 +95,7 @@ class ObjectHistory {
   PrincipalSet absent_;
   bool is_unknown_ = true;        ///< No peer reports a history.
   std::uint64_t idle_ticks_ = 0;  ///< Since the state last changed.
+  bool needs_all_founders_ = false;
   bool yields_ = false;
   bool awaits_founders_ = false;
 };

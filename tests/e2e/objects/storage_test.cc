@@ -184,6 +184,7 @@ TEST(StorageTest, DataOfAnotherBackendIsRefusedWithTheCommandsThatCarryItOver) {
   ShippedCluster cluster{"kv.toml", with_store("rocksdb")};
   cluster.start_all();
   cluster.stop_all();
+  ASSERT_TRUE(fs::remove(cluster.data_of("r1") / "revision.0"));  // As after release 0.3.0.
   const std::string other = cluster.variant({{"backend = .*", "backend = \"chain\""}});
   const Finished run = run_parley("run " + other + " --node r1");
   EXPECT_EQ(run.status, 78) << run.output;

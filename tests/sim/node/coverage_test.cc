@@ -65,16 +65,21 @@ TEST(NodeCoverageTest, AllWorkloadsTogetherPassAndReachEveryMark) {
   for (const FaultClass fault : {FailingDisk, OneWayLink, BitRot, DivergedReplica})
     run_seeds({"node/three"}, lasting(fault), fault == FailingDisk ? 24 : 8, report);
   run_seeds({"apply/program"}, lasting(Wiped), 2, report);
-  // KnownFaultTest shows what these two do to a change.
-  std::erase_if(plan.faults, [](const FaultPlan& each) {
-    return each.fault == WrongFile || each.fault == WrongDirectory;
-  });
   run_seeds({"node/three", "node/chain", "node/replaced", "node/three"}, plan, 12, report);
   plan.swarm = false;
   plan.faults = {{.fault = FailingDisk, .every_ticks = 1'000},
                  {.fault = CrashRestart, .every_ticks = 4'000}};
   run_seeds({"node/three", "node/three"}, plan, 6, report);
   run_seeds({"node/three", "node/three"}, lasting(OneWayLink), 6, report);
+  const std::string store = "apply/multi_paxos";
+  plan.faults = {{.fault = WrongDirectory, .every_ticks = 2'000, .lasts_ticks = {1'000, 8'000}},
+                 {.fault = WrongFile, .every_ticks = 4'000}};
+  run_seeds({store, "apply/chain"}, plan, 10, report);
+  // Such a long interval leaves the faults to the steps of the changes.
+  plan.faults = {{.fault = LongAbsence, .every_ticks = 1'000'000},
+                 {.fault = PowerFailure, .every_ticks = 1'000'000},
+                 {.fault = Wiped, .every_ticks = 1'000'000}};
+  run_seeds({store, store, "apply/five_members", "apply/other_members"}, plan, 24, report);
 
   Names marks = changing_cluster({"node/three"}).simulator->declared_notes(plan);
   for (const std::string_view rare : rare_notes) EXPECT_EQ(std::erase(marks, rare), 1U) << rare;

@@ -18,6 +18,8 @@ struct KnownFault {
   std::vector<FaultClass> faults;
   std::string violation;            ///< A pattern for the check's name and its message.
   std::vector<std::string> events;  ///< The run's log must also have these, in this order.
+  /// It brings back a fault that is fixed. None: the fault is still in the product.
+  OperatorMutation mutation = OperatorMutation::None;
   std::uint32_t every_ticks = 6'000;
 };
 
@@ -30,23 +32,27 @@ std::vector<KnownFault> known_faults() {
        {store, store},
        {WrongDirectory},
        "^copy_kept",
-       {"from another cluster"}},
+       {"from another cluster"},
+       OperatorMutation::UnguardedRevision},
       {"one_lost_disk_after_handover",
        {store, store},
        {Wiped, LongAbsence, PowerFailure},
        "^one_history: instance [2-9]",
        {"stays away", "is applied", "keeps 0 of"},
+       OperatorMutation::UnguardedRevision,
        seldom},
       {"grow_founds_second_store",
        {"node/one", "node/three"},
        {WrongFile, Partition},
        "^one_history: instance 1",
-       {}},
+       {},
+       OperatorMutation::AnyNodeFounds},
       {"node_down_while_peers_replaced",
        {store, store, "apply/five_members", "apply/other_members"},
        {LongAbsence},
        "r3 runs an earlier revision",
        {"r3: fault: it stays away", "has removed this node"},
+       OperatorMutation::AsksOnlyKnownPeers,
        seldom},
       {"rebuilt_plugin_changes_result",
        {"node/three", "node/chain"},
@@ -88,9 +94,12 @@ TEST_P(KnownFaultTest, IsFound) {
   constexpr std::uint64_t seeds_max = 3'000;
   const KnownFault fault = known_faults().at(GetParam());
   // The check of the ADO model would end some runs before a client could see the damage.
-  const SimulatedDeployment lab = changing_cluster(
-      fault.deployments,
-      {.refinement = false, .digest = false, .properties = false, .keeps_log = true});
+  SimulateOptions options{.refinement = false,
+                          .digest = false,
+                          .operator_mutation = fault.mutation,
+                          .properties = false,
+                          .keeps_log = true};
+  const SimulatedDeployment lab = changing_cluster(fault.deployments, options);
   Plan plan{.hurt_ticks = 10'000, .progress_ticks = 30'000, .swarm = false};
   plan.workloads = {{.asking = Asking::Call, .object = "kv", .methods = {}, .clients = 2}};
   for (const FaultClass each : fault.faults)
@@ -101,6 +110,12 @@ TEST_P(KnownFaultTest, IsFound) {
   while (seed <= seeds_max && !shows(lab.simulator->run(plan, seed), fault)) ++seed;
   ASSERT_LE(seed, seeds_max);
   std::cout << fault.name << ": found at seed " << seed << '\n';
+  if (std::exchange(options.operator_mutation, {}) == OperatorMutation::None) return;
+  const SimulatedDeployment fixed = changing_cluster(fault.deployments, options);
+  for (seed = std::max<std::uint64_t>(seed, 20); seed > 0; --seed) {
+    const RunReport run = fixed.simulator->run(plan, seed);
+    EXPECT_FALSE(run.violation) << "seed " << seed << ": " << run.violation->message;
+  }
 }
 
 INSTANTIATE_TEST_SUITE_P(Release, KnownFaultTest,

@@ -6,6 +6,8 @@
 #include <random>
 #include <set>
 
+#include "apps/control/revision/abstention.h"
+
 namespace parley::revision::registry_test {
 
 Bytes proposal(std::uint64_t version, std::uint64_t number) {
@@ -103,6 +105,35 @@ TEST(RegistryTest, EveryDamagedOrTruncatedStateIsRejected) {
     EXPECT_FALSE(decode_registry_state(damaged)) << at;
     EXPECT_FALSE(decode_registry_state(ByteView{stored}.first(at))) << at;
   }
+}
+
+TEST(AbstentionTest, AVoterThatMayHaveForgottenWaitsForAnIntactMajorityOrForAll) {
+  const PrincipalId one{1};
+  const PrincipalSet two{one, PrincipalId{2}};
+  const PrincipalSet three = two | PrincipalSet{PrincipalId{3}};
+  const PrincipalSet four = three | PrincipalSet{PrincipalId{4}};
+  const std::vector<std::pair<Abstention::Voters, bool>> rows{{{}, false},
+                                                              {{two, {one}}, true},
+                                                              {{two, two}, false},
+                                                              {{two, two, {}, true}, true},
+                                                              {{two, two, {one}, true}, false},
+                                                              {{four, three}, false},
+                                                              {{four, three, {one}}, true}};
+  for (std::size_t i = 0; i < rows.size(); ++i) {
+    for (const bool is_intact : {false, true}) {
+      Abstention voter;
+      voter.review(is_intact, rows[i].first);
+      EXPECT_EQ(voter.abstains(), rows[i].second && !is_intact) << "row " << i;
+    }
+  }
+}
+
+TEST(ClusterIdentityTest, TheEarliestCommonHistoryDecides) {
+  const InstanceId first{1};
+  const InstanceId second{2};
+  EXPECT_EQ(compare_ids({{first, 7}, {second, 8}}, {{first, 7}, {second, 9}}), Kinship::Same);
+  EXPECT_EQ(compare_ids({{first, 7}}, {{second, 7}}), Kinship::Unknown);
+  EXPECT_EQ(compare_ids({{first, 7}}, {{first, 6}, {second, 7}}), Kinship::Other);
 }
 
 }  // namespace parley::revision::registry_test

@@ -276,12 +276,12 @@ TEST_F(TlsLinksTest, EveryHelloMustMatchTheCertificate) {
     stream.write({});
     return stream.read(room) == -1 && stream.tls()->established();
   }));
-  ASSERT_TRUE(stream.write_whole(
-      Greeter{cluster_.tables(), cluster_.keys, c, 1}.hello(HelloKind::Dials, b, 5, 0)));
+  ASSERT_TRUE(stream.write_whole(link_message(
+      Greeter{cluster_.tables(), cluster_.keys, c, 1}.hello(HelloKind::Dials, b, 5, 0))));
   ASSERT_TRUE(run_until(loop_, [&] { return stream.read(room) > 0; }));
   const std::uint64_t nonce = decode_hello(*LinkMessages{room}.next())->hello.nonce;
-  ASSERT_TRUE(stream.write_whole(
-      Greeter{cluster_.tables(), cluster_.keys, a, 1}.hello(HelloKind::Confirms, b, 5, nonce)));
+  ASSERT_TRUE(stream.write_whole(link_message(
+      Greeter{cluster_.tables(), cluster_.keys, a, 1}.hello(HelloKind::Confirms, b, 5, nonce))));
   EXPECT_TRUE(run_until(loop_, [&] { return links_b->statistics().refusals.certificate == 1; }));
   EXPECT_FALSE(links_b->hears(a));
   ::close(fd);

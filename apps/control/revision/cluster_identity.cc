@@ -1,0 +1,51 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/control/revision/cluster_identity.h"
+
+namespace parley::revision {
+namespace {
+
+constexpr std::string_view history_ids_file = "histories";
+
+HistoryIds earliest_of(HistoryIds ids) {
+  while (ids.size() > identity_ids_max) ids.erase(std::prev(ids.end()));
+  return ids;
+}
+
+}  // namespace
+
+ClusterIdentity identity_of(const Revision* revision, HistoryIds hosted, std::uint64_t store) {
+  HistoryIds known =
+      revision == nullptr ? HistoryIds{} : revision->histories.value_or(HistoryIds{});
+  known.insert(hosted.begin(), hosted.end());
+  return {earliest_of(std::move(known)), earliest_of(std::move(hosted)), store,
+          revision != nullptr};
+}
+
+Kinship compare_ids(const HistoryIds& left, const HistoryIds& right) {
+  for (const auto& [instance, id] : left) {
+    const auto other = right.find(instance);
+    if (other == right.end()) continue;
+    return id == other->second ? Kinship::Same : Kinship::Other;
+  }
+  return Kinship::Unknown;
+}
+
+HistoryIds read_history_ids(const FilePath& directory) {
+  const Result<std::string> text = (directory / history_ids_file).read();
+  if (!text) return {};
+  Reader in{view_of(*text)};
+  const std::uint64_t checksum = in.u64();
+  const ByteView body = in.rest();
+  if (fingerprint(body) != checksum) return {};
+  return decode_fields<HistoryIds>(body).value_or(HistoryIds{});
+}
+
+Status write_history_ids(const FilePath& directory, const HistoryIds& ids) {
+  const Bytes body = encode_fields(ids);
+  return (directory / history_ids_file).replace(written([&](Writer& out) {
+    out.u64(fingerprint(body));
+    out.raw(body);
+  }));
+}
+
+}  // namespace parley::revision

@@ -1,0 +1,54 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Keeps the nodes of other clusters away from this node's revision and logs (cluster_identity.h).
+#pragma once
+
+#include "apps/control/node_environment.h"
+#include "apps/control/revision/cluster_identity.h"
+#include "core/kernel/recovery/lineage.h"
+
+namespace parley::revision {
+
+class IdentityGuard {
+ public:
+  /// `environment` outlives it.
+  explicit IdentityGuard(NodeEnvironment& environment) : environment_(environment) {}
+
+  /// Takes in the node's current histories. `revision` may be null. True if `own` has changed.
+  bool refresh(const Revision* revision);
+  const ClusterIdentity& own() const { return own_; }
+  /// Of the durable objects that the node hosts.
+  const HistoryIds& histories() const { return histories_; }
+  /// As in Abstention::review.
+  bool is_vouched_for() const;
+
+  /// From the peer's hello or report. Nullopt: it runs release 0.3.0.
+  void on_claim(PrincipalId peer, const std::optional<ClusterIdentity>& claimed);
+  bool has_claimed(PrincipalId peer) const { return claims_.contains(peer); }
+  bool is_foreign(PrincipalId peer) const;
+  /// Whether the node may store or vote for a revision from this peer. One that deletes a log needs
+  /// evidence that it is this cluster's. `current` may be null.
+  bool accepts(const Revision& offered, const Revision* current, PrincipalId peer);
+  /// Empty unless the node has met peers, and could place none of them in its own cluster.
+  std::string conflict() const;
+  /// Why no statement of the peer may reach the kernel; null if they may. The kernel itself tells
+  /// two histories of one instance apart, but would take any other stranger for a node that has
+  /// lost its disk, and believe the same of itself.
+  const std::string* objection(PrincipalId peer) const {
+    const auto found = isolated_.find(peer);
+    return found == isolated_.end() ? nullptr : &found->second;
+  }
+
+ private:
+  const recovery::PeerMemory* memory_of(PrincipalId peer) const;
+  void judge(PrincipalId peer);
+
+  NodeEnvironment& environment_;
+  ClusterIdentity own_;
+  HistoryIds histories_;
+  std::map<PrincipalId, ClusterIdentity> claims_;
+  std::map<PrincipalId, std::string> isolated_;
+  PrincipalSet doubted_;  ///< Their last revision was not accepted.
+};
+
+}  // namespace parley::revision
