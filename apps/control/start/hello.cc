@@ -9,7 +9,7 @@ namespace parley {
 namespace {
 
 std::string versions_text(const LinkVersions& versions) {
-  const std::string oldest = std::to_string(versions.oldest);
+  std::string oldest = std::to_string(versions.oldest);
   if (versions.newest == versions.oldest) return oldest;
   return oldest + " to " + std::to_string(versions.newest);
 }

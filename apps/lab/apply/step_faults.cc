@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lab/apply/step_faults.h"
 
+#include "apps/control/revision/revision_control.h"
 #include "apps/service/encoded_call.h"
 #include "core/objects/engine.h"
 

@@ -13,7 +13,7 @@ std::optional<Bytes> MarkerWrites::write_of(const Object& object, const std::str
 
 const Object& MarkerWrites::inner_of(const Object& replicated) {
   const auto* sessions = dynamic_cast<const SessionObject*>(&replicated);
-  return sessions == nullptr ? replicated : sessions->inner();
+  return *(sessions == nullptr ? &replicated : &sessions->inner());
 }
 
 void MarkerWrites::write(Prng& prng) {

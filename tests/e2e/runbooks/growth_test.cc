@@ -179,8 +179,8 @@ TEST_F(GrowthTest, AReloadWithoutTheNewKeysIsRefusedAndAddedNodesCannotBeRemoved
   // The data directory has recorded the new principals.
   cluster.stop("r1");
   cluster.start("r1");
-  EXPECT_TRUE(cluster.logs("r1", "the nodes and instances of the last start"));
   EXPECT_TRUE(cluster.is_ready("r1"));
+  EXPECT_NE(cluster.log_of("r1").find("instances of the last start"), std::string::npos);
   cluster.stop_all();
 }
 
