@@ -38,8 +38,11 @@ void BackupMonitor::poll() {
     std::unique_ptr<ObjectBackup>& backup = backups_[name];
     if (backup == nullptr) backup = std::make_unique<ObjectBackup>(environment_, name);
     const InstanceHealth* const health = health_.find(source.instance);
+    // The positions that peers report say nothing about a log that they have not confirmed.
+    const bool votes =
+        environment_.kernel().participation(source.instance) == Participation::Voting;
     const auto complete_at =
-        health == nullptr ? std::nullopt : health->complete_at(environment_.now());
+        health == nullptr || !votes ? std::nullopt : health->complete_at(environment_.now());
     backup->poll(source, complete_at, settings_);
   }
 }

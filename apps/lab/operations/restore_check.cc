@@ -34,7 +34,8 @@ std::string fault_of_restore(const RunContext& run, MarkerWrites& markers,
     const bool may_be_present = !knows_time || marker.sent_at < time + error_max;
     if (present[i] ? may_be_present : marker.acknowledged_at >= complete_to) continue;
     return "the copy of " + restored.node +
-           (present[i] ? " has the later key " : " lacks the acknowledged key ") + marker.key;
+           (present[i] ? " has the later key " : " lacks the acknowledged key ") + marker.key +
+           " of " + backup_time_text(static_cast<std::uint64_t>(marker.acknowledged_at / 1ms));
   }
   return {};
 }
