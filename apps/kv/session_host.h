@@ -30,6 +30,7 @@
 #include "apps/service/capabilities.h"
 #include "apps/service/data_commands.h"
 #include "apps/service/object_status.h"
+#include "apps/service/password.h"
 #include "apps/service/service_driver.h"
 #include "core/api/call.h"
 #include "core/api/object.h"
@@ -58,7 +59,7 @@ struct PortFacts {
   std::size_t clients_max = 0;
   Duration idle_timeout{};  ///< 0: none.
   Duration login_timeout{};
-  std::string password{};  ///< Empty: nobody has to say one.
+  Password password{};     ///< Empty: nobody has to say one.
   std::string address{};   ///< Where the port listens.
   bool is_client = false;  ///< The node calls a Byzantine backend, and has no replica.
   ServedNames served{};

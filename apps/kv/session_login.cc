@@ -9,16 +9,6 @@
 namespace parley::resp {
 namespace {
 
-/// Takes the same time wherever the difference is.
-bool equal_secrets(std::string_view said, std::string_view secret) {
-  std::size_t difference = said.size() ^ secret.size();
-  for (std::size_t i = 0; i < said.size(); ++i) {
-    const char expected = secret.empty() ? '\0' : secret[i % secret.size()];
-    difference |= static_cast<unsigned char>(said[i] ^ expected);
-  }
-  return difference == 0;
-}
-
 std::vector<std::string_view> views_of(const Words& words) {
   return {words.begin(), words.end()};
 }
@@ -41,7 +31,7 @@ bool Session::log_in(std::string_view user, std::string_view password, const Con
   Login next{facts_.commands};
   // HELLO may name a second user, whose record was not read.
   const bool is_right = user == default_user
-                            ? facts_.password.empty() || equal_secrets(password, facts_.password)
+                            ? facts_.password.empty() || facts_.password.matches(password)
                             : asked.stored && user == user_named_by(asked.words) &&
                                   next.enter(user, password, *asked.stored);
   if (!is_right) {

@@ -41,12 +41,20 @@ struct ObjectFacts {
 
 enum class StepOutcome : std::uint8_t { Pending, Done, Failed };
 
+/// How one node's configuration differs from the revision's.
+struct LocalFacts {
+  std::map<std::string, std::string> own_settings{};  ///< By key, as they are shown.
+  std::vector<std::string> awaiting_restart{};        ///< Keys that take effect at its next start.
+  std::uint64_t followed_file = 0;  ///< A digest of the files that it would propose; 0: none.
+};
+
 /// The part of a report that release 0.3.0 neither sends nor decodes.
 struct Standing {
   ClusterIdentity identity{};
   HistoryIds histories{};     ///< Of all its durable logs.
   bool abstains = false;      ///< See abstention.h.
   bool has_proposal = false;  ///< It has accepted or is proposing a next version.
+  LocalFacts local{};
 };
 
 struct PeerReport {
@@ -66,6 +74,7 @@ struct Survey {
   PrincipalSet voters{};
   std::map<InstanceId, ObjectFacts> objects{};
   std::map<PrincipalId, std::uint64_t> memory_free_bytes{};
+  std::map<PrincipalId, LocalFacts> local{};  ///< Without the nodes of release 0.3.0.
 };
 
 Bytes encode_registry_message(const RegistryMessage& message);

@@ -89,6 +89,7 @@ Survey PeerTable::survey(const PrincipalSet& live) const {
   for (const auto& [node, heard] : heard_) {
     if (!live.contains(node)) continue;
     result.memory_free_bytes[node] = heard.report.memory_free_bytes;
+    if (heard.report.standing) result.local[node] = heard.report.standing->local;
     for (const auto& [id, facts] : heard.report.objects) {
       const ObjectEntry* object = deployment_.object(id);
       if (object == nullptr || !object->hosts().contains(node)) continue;

@@ -55,7 +55,8 @@ class Planner {
              .deleted = current_.deleted,
              .reserved_through = current_.reserved_through,
              .voters = current_.version == 0 ? survey_.voters : current_.voters,
-             .histories = current_.histories};
+             .histories = current_.histories,
+             .applied = current_.applied};
     plan_nodes();
     // What happens to an object depends on what happens to its configuration master.
     for (const bool oracles : {true, false}) {
@@ -73,7 +74,8 @@ class Planner {
     if (!refusals_.empty()) return Error{ErrorCode::Configuration, joined_by("\n", refusals_)};
     const Document& before = current_.documents.back();
     if (next_.steps.empty() && current_.number > 0 && current_.failure.empty() &&
-        before.content == document.content && before.plugins == wanted_.plugins) {
+        !request_.changes_settings && before.content == document.content &&
+        before.plugins == wanted_.plugins) {
       return ChangePlan{.next = current_, .is_new = false, .warnings = std::move(warnings_)};
     }
     order_steps();

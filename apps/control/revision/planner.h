@@ -15,6 +15,8 @@ struct ChangeRequest {
   std::vector<std::string> deletes{};
   std::vector<std::string> renews{};
   std::vector<std::string> without{};
+  /// It makes a new revision even of the same file, as a new password does. Not transmitted.
+  bool changes_settings = false;
 };
 
 struct ChangePlan {

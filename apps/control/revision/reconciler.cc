@@ -207,7 +207,8 @@ PeerReport Reconciler::own_report() {
   if (const IdentityGuard* const identity = host_.identity()) {
     report.standing = {identity->own(), identity->histories(), abstention_.abstains(),
                        registry_.is_proposing() || !registry_.state().proposal.empty() ||
-                           registry_.decided() != stored_};
+                           registry_.decided() != stored_,
+                       host_.local_facts()};
   }
   return report;
 }

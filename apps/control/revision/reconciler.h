@@ -26,6 +26,7 @@ class ReconcilerHost {
   /// Makes the node run `compose(*revision)`, or only checks that it could.
   virtual void adopt(SharedRevision revision, bool check_only, Done done) = 0;
   virtual std::uint64_t memory_free_bytes() { return 0; }
+  virtual LocalFacts local_facts() { return {}; }
   /// It is up to date. Null if the node does not guard its revision.
   virtual IdentityGuard* identity() = 0;
   /// Called when a new version has been stored.
@@ -66,6 +67,8 @@ class Reconciler {
   /// Collects the reports of all nodes for a while. Without it, `progress` settles only at a voter.
   void watch();
   ChangeProgress progress() const;
+  /// From the latest reports, without asking. They are current only during a `watch`.
+  Survey last_survey() const { return peers_.survey(heard()); }
   /// Null before the first apply.
   const SharedRevision& revision() const { return stored_; }
   /// Whether the change in progress has added the instance, and still waits for nodes to start it.

@@ -21,10 +21,13 @@ auto fields_of(MaybeConst<InstanceRecord> auto& i) {
 auto fields_of(MaybeConst<PlanStep> auto& s) {
   return std::tie(s.kind, s.text, s.instance, s.nodes);
 }
+auto fields_of(MaybeConst<AppliedSettings> auto& a) {
+  return std::tie(a.changed_in, a.password_verifier, a.time_ms, a.user);
+}
 auto fields_of(MaybeConst<Revision> auto& r) {
   return std::tie(r.number, r.version, r.origin_digest, r.documents, r.nodes, r.instances,
                   r.deleted, r.reserved_through, r.voters, r.excused, r.steps, r.steps_done,
-                  r.is_cancelling, r.failure, r.histories);
+                  r.is_cancelling, r.failure, r.histories, r.applied);
 }
 
 namespace {
@@ -188,7 +191,10 @@ Revision after_failure(Revision revision, std::string reason) {
 }
 
 Bytes encode_revision(const Revision& revision) {
-  return encode_fields(revision);
+  if (revision.histories || !revision.applied) return encode_fields(revision);
+  Revision older = revision;  // Some node cannot decode either field yet.
+  older.applied.reset();
+  return encode_fields(older);
 }
 
 std::optional<Revision> decode_revision(ByteView bytes) {

@@ -75,6 +75,15 @@ struct PlanStep {
 /// The random ids of docs/operating/histories.md, by instance.
 using HistoryIds = std::map<InstanceId, std::uint64_t>;
 
+/// What nodes need beside the file to take its settings (node_settings.h).
+struct AppliedSettings {
+  /// For each setting that an apply has changed, the number of the latest such revision.
+  std::map<std::string, std::uint64_t> changed_in{};
+  std::string password_verifier{};  ///< Empty: each node reads its own password file.
+  std::uint64_t time_ms = 0;        ///< When the file was applied,
+  std::string user{};               ///< and by whom.
+};
+
 struct Revision {
   std::uint64_t number = 0;           ///< 0: the deployment file, before the first apply.
   std::uint64_t version = 0;          ///< Counts the decisions of the registry.
@@ -92,6 +101,7 @@ struct Revision {
   std::string failure{};  ///< Why the remaining steps were abandoned.
   /// Of the objects, and of the earliest deleted ones. Nullopt until all nodes can decode it.
   std::optional<HistoryIds> histories{};
+  std::optional<AppliedSettings> applied{};  ///< Only together with `histories`.
 
   /// Null unless a change is in progress.
   const PlanStep* step() const {

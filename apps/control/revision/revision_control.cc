@@ -41,6 +41,12 @@ RevisionControl::RevisionControl(NodeEnvironment& environment, MemberChanger::Pr
   poll();
 }
 
+LocalFacts RevisionControl::local_facts() {
+  LocalFacts facts = loader_.local_facts();
+  facts.followed_file = followed_file_;
+  return facts;
+}
+
 IdentityGuard* RevisionControl::identity() {
   if (!environment_.guards_revisions()) return nullptr;
   if (identity_.refresh(reconciler_.revision().get()) || !environment_.greeter().has_identity())

@@ -28,6 +28,7 @@ class RevisionLoader {
   virtual void plan(SharedRevision current, Planning planning, bool will_apply, Planned done) = 0;
   /// 0: unknown.
   virtual std::uint64_t memory_free_bytes() = 0;
+  virtual LocalFacts local_facts() { return {}; }
 };
 
 using ChangePlanner = std::function<Result<ChangePlan>(
@@ -50,6 +51,8 @@ class RevisionControl final : private ReconcilerHost {
   /// Plans a change. If it `applies`, `done` waits until the cluster has decided on it.
   void request(const ChangePlanner& planner, bool applies, const RevisionLoader::Planned& done);
   Reconciler& reconciler() { return reconciler_; }
+  /// The node reports it as LocalFacts::followed_file.
+  void set_followed_file(std::uint64_t digest) { followed_file_ = digest; }
   /// The nodes that the applied file makes members, and that its change has not added.
   PrincipalSet members_to_add(InstanceId object) const;
   void add_to(dashboard::NodeReport& report) const;
@@ -59,6 +62,7 @@ class RevisionControl final : private ReconcilerHost {
   void store(const RegistryState& state, Done done) override;
   void adopt(SharedRevision revision, bool check_only, Done done) override;
   std::uint64_t memory_free_bytes() override { return loader_.memory_free_bytes(); }
+  LocalFacts local_facts() override;
   IdentityGuard* identity() override;
   void poll();
   void on_stored(const Revision& revision) override;
@@ -70,6 +74,7 @@ class RevisionControl final : private ReconcilerHost {
   HistoryIds written_ids_ = read_history_ids(environment_.directory());
   std::unique_ptr<ServiceDriver::Timer> timer_;
   std::string logged_;
+  std::uint64_t followed_file_ = 0;
 };
 
 }  // namespace parley::revision

@@ -8,11 +8,13 @@
 #include <string>
 #include <string_view>
 
+#include "apps/service/password.h"
+
 namespace parley {
 
 /// Whether the header's value carries the password. The time taken does not depend on where they
 /// differ. Nothing matches an empty password.
-bool carries_password(std::string_view authorization, std::string_view password);
+bool carries_password(std::string_view authorization, const Password& password);
 
 struct BasicCredentials {
   std::string user;

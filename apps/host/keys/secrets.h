@@ -1,15 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Compares and encodes passwords in time that does not depend on their content.
+// Encodes passwords in time that does not depend on their content, and derives their verifiers.
 #pragma once
 
 #include <optional>
 #include <string>
 #include <string_view>
 
+#include "apps/service/password.h"
+#include "core/base/result.h"
+
 namespace parley {
 
-bool equal_secrets(std::string_view given, std::string_view secret);
+struct RespSettings;
+
+/// A salted PBKDF2 hash, which checks the password and does not reveal it.
+Result<std::string> make_password_verifier(std::string_view password);
+bool verifies_password(std::string_view verifier, std::string_view password);
+
+/// The password that clients must send under these settings.
+Result<Password> password_of(const RespSettings& resp);
 
 std::string encode_base64(std::string_view bytes);
 /// nullopt: the text is not Base64.

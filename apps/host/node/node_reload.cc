@@ -13,8 +13,8 @@
 
 #include "apps/assembly/numbering.h"
 #include "apps/host/code/call_monitor.h"
-#include "apps/host/deployment/secret_file.h"
 #include "apps/host/keys/certificate_files.h"
+#include "apps/host/keys/secrets.h"
 #include "apps/host/node/host_environment.h"
 #include "apps/host/node/node_runtime.h"
 #include "apps/host/node/object_call.h"
@@ -37,7 +37,7 @@ Result<NodeRuntime::ApplyReload> NodeRuntime::prepare_reload(const Deployment& d
     parts.push_back(std::move(*port));
   }
   // As at the start, a node without a Redis port does not need the password.
-  const Result<std::string> password = read_password_file(resp_of(deployment).auth_file);
+  const Result<Password> password = password_of(resp_of(deployment));
   parts.emplace_back([this, password] { use_password(password); });
   return ApplyReload{[this, config_hash, parts = std::move(parts)](const Reload& next) {
     process_.config_hash = config_hash;

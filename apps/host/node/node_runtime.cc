@@ -5,8 +5,8 @@
 
 #include "apps/control/backup/backup_monitor.h"
 #include "apps/control/code/object_codes.h"
-#include "apps/host/deployment/secret_file.h"
 #include "apps/host/keys/certificate_files.h"
+#include "apps/host/keys/secrets.h"
 #include "apps/host/node/host_environment.h"
 #include "apps/host/node/node_reporter.h"
 #include "apps/host/node/stored_proofs.h"
@@ -153,11 +153,11 @@ Status NodeRuntime::open_http() {
   }
   const std::string& address = deployment.principals[setup_.self.value].metrics;
   if (address.empty()) return {};
-  use_password(read_password_file(resp_of(deployment).auth_file));
+  use_password(password_of(resp_of(deployment)));
   return http_->listen(address);
 }
 
-void NodeRuntime::use_password(const Result<std::string>& password) {
+void NodeRuntime::use_password(const Result<Password>& password) {
   const std::string& address = tables_.deployment.principals[setup_.self.value].metrics;
   if (resp_of(tables_.deployment).auth_file.empty())
     return service_->require_password(std::nullopt);
@@ -165,7 +165,7 @@ void NodeRuntime::use_password(const Result<std::string>& password) {
     log_warning(name(), "/objects and /programs at " + address +
                             " refuse every caller: " + password.error().message);
   }
-  service_->require_password(password ? *password : std::string{});
+  service_->require_password(password ? *password : Password{});
 }
 
 Status NodeRuntime::open_client_port() {

@@ -23,6 +23,7 @@
 #include "apps/host/node/service_host.h"
 #include "apps/host/storage/stores.h"
 #include "apps/host/storage/trace_writer.h"
+#include "apps/service/password.h"
 
 namespace parley {
 
@@ -96,7 +97,7 @@ class NodeRuntime {
   Status open_control();
   Status open_client_port();
   Status open_http();
-  void use_password(const Result<std::string>& password);
+  void use_password(const Result<Password>& password);
   void after_reload();
   void follow_client_port();
   void log_instance_numbers() const;

@@ -32,6 +32,7 @@
 #include "apps/host/node/object_members.h"
 #include "apps/host/node/program_ports.h"
 #include "apps/host/node/service_host.h"
+#include "apps/service/password.h"
 #include "core/kernel/tables.h"
 
 namespace parley {
@@ -69,7 +70,7 @@ class NodeService {
   /// Answers a request of a caller that may do anything.
   void handle_trusted(const HttpRequest& request, HttpListener::Respond respond);
   /// `handle` asks for this password from now on. An empty one admits no caller, and nullopt all.
-  void require_password(std::optional<std::string> password) { password_ = std::move(password); }
+  void require_password(std::optional<Password> password) { password_ = std::move(password); }
   bool running() const { return control_.is_running(); }
   /// Effect: the port's metrics are told with the node's. It outlives this.
   void tell_of(const ClientPort& port) { client_port_ = &port; }
@@ -112,7 +113,7 @@ class NodeService {
   const Stores& stores_;
   NodeControl& control_;
   const ProcessFacts& process_;
-  std::optional<std::string> password_;
+  std::optional<Password> password_;
   ObjectMembers members_;
   std::shared_ptr<StateExports> exports_;  ///< Null before the first export.
   const ClientPort* client_port_ = nullptr;

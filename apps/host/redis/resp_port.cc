@@ -11,7 +11,7 @@
 #include <fstream>
 #include <utility>
 
-#include "apps/host/deployment/secret_file.h"
+#include "apps/host/keys/secrets.h"
 #include "apps/host/node/node_service.h"
 #include "apps/host/os/acceptor.h"
 #include "apps/host/os/entropy.h"
@@ -57,12 +57,12 @@ double seconds(const timeval& time) {
 
 /// What a port reads from files.
 struct PortSecrets {
-  std::string password;
+  Password password;
   std::shared_ptr<const TlsIdentity> tls{};  ///< Null: no TLS.
 };
 
 Result<PortSecrets> read_port_secrets(const RespSettings& resp) {
-  Result<std::string> password = read_password_file(resp.auth_file);
+  Result<Password> password = password_of(resp);
   if (!password) return password.error();
   if (resp.tls_certificate_file.empty()) return PortSecrets{std::move(*password)};
   Result<TlsIdentity> tls = TlsIdentity::read(resp.tls_certificate_file, resp.tls_key_file);

@@ -166,7 +166,7 @@ struct Client {
               .request_timeout = 5s,
               .limits = limits,
               .clients_max = 10,
-              .password = std::move(password)},
+              .password = Password{std::move(password)}},
         session(facts, host, 1, "127.0.0.1:5") {}
 
   /// Sends the bytes, serves every call, and returns what came back.

@@ -170,7 +170,7 @@ TEST_F(NamedCallsTest, MalformedIdsAndUnservedNamesReachNoObject) {
   EXPECT_THAT(client.say("PARLEY.CALL far set\r\n"), HasSubstr("connect to r2"));
   EXPECT_THAT(client.say("PARLEY.USE app\r\n"), HasSubstr("is a DApp"));
   EXPECT_THAT(client.say("MULTI\r\nPARLEY.CALL old add\r\nEXEC\r\n"), HasSubstr("-EXECABORT"));
-  client.facts.password = "secret";
+  client.facts.password = Password{std::string{"secret"}};
   EXPECT_THAT(client.say("RESET\r\nPARLEY.CALL old add\r\n"), HasSubstr("-NOAUTH"));
   EXPECT_EQ(client.calls, 0);
 }
