@@ -71,7 +71,7 @@ struct PeerReport {
 /// What one node has recently heard from the others.
 struct Survey {
   PrincipalSet live{};
-  PrincipalSet voters{};
+  PrincipalSet voters{};  ///< Those that a first revision should name.
   std::map<InstanceId, ObjectFacts> objects{};
   std::map<PrincipalId, std::uint64_t> memory_free_bytes{};
   std::map<PrincipalId, LocalFacts> local{};  ///< Without the nodes of release 0.3.0.

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/revision/peer_table.h"
 
-#include "apps/control/revision/electorate.h"
-
 namespace parley::revision {
 
 void PeerTable::record(PrincipalId node, PeerReport report, Duration now) {
@@ -102,6 +100,14 @@ Survey PeerTable::survey(const PrincipalSet& live) const {
     }
   }
   return result;
+}
+
+ObjectReports PeerTable::object_reports(const PrincipalSet& live) const {
+  ObjectReports reports;
+  for (const auto& [node, heard] : heard_) {
+    if (live.contains(node)) reports[node] = heard.report.objects;
+  }
+  return reports;
 }
 
 PeerTable::Verdict PeerTable::verdict_of_all(const Revision& revision,

@@ -4,8 +4,7 @@
 // progress. A report about an object counts only if it comes from one of the object's callers.
 #pragma once
 
-#include "apps/control/revision/messages.h"
-#include "core/kernel/deployment.h"
+#include "apps/control/revision/electorate.h"
 
 namespace parley::revision {
 
@@ -29,6 +28,7 @@ class PeerTable {
   void record_histories(Revision& next, const PrincipalSet& live) const;
   /// Without the voters.
   Survey survey(const PrincipalSet& live) const;
+  ObjectReports object_reports(const PrincipalSet& live) const;
 
   struct Verdict {
     StepOutcome outcome = StepOutcome::Pending;

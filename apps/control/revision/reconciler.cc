@@ -57,10 +57,9 @@ PrincipalSet Reconciler::live() const {
 
 Electorate Reconciler::electorate() const {
   const SharedRevision& decided = registry_.decided();
-  Electorate result = electorate_of(
-      deployment(), decided != nullptr
-                        ? decided->voters
-                        : preferred_voters(deployment(), peers_.survey(live()).objects, {}));
+  Electorate result = decided != nullptr
+                          ? electorate_of(deployment(), decided->voters)
+                          : first_electorate(deployment(), peers_.object_reports(heard()));
   result.live = live();
   result.abstaining = peers_.with_standing(&Standing::abstains);
   return result;
@@ -254,6 +253,10 @@ void Reconciler::on_message(PrincipalId from, ByteView bytes) {
       return watch();
     }
   }
+  // Before the first decision, only a voter's report shows whether its answer counts.
+  const bool is_answer =
+      message->kind == ReconcilerMessage::Promise || message->kind == ReconcilerMessage::Accepted;
+  if (is_answer && registry_.version() == 0 && !heard().contains(from)) return;
   if (message->kind <= ReconcilerMessage::Query) {
     on_report(from, *message);
   } else if (message->kind == ReconcilerMessage::Check) {
@@ -332,7 +335,11 @@ void Reconciler::answer_surveys() {
       continue;
     }
     Survey result = peers_.survey(answered);
-    result.voters = electorate().voters;
+    result.voters = preferred_voters(deployment(), result.objects, {});
+    if ((result.voters & answered).size() < majority(result.voters.size())) {
+      const PrincipalSet deciding = electorate().voters & present_nodes(deployment());
+      if (!deciding.empty()) result.voters = deciding;
+    }
     each.done(result);
   }
 }

@@ -15,17 +15,19 @@ Registry::Registry(RegistryState stored) : state_(std::move(stored)) {
 
 void Registry::propose(Bytes value, std::uint64_t nonce, const Electorate& electorate) {
   highest_round_ = std::max(highest_round_, state_.promised.round) + 1;
-  attempt_ = Attempt{{highest_round_, nonce}, std::move(value)};
+  attempt_ = Attempt{{highest_round_, nonce}, std::move(value), electorate.voters};
   retry(electorate);
 }
 
 bool Registry::has_quorum(const Electorate& electorate) const {
-  return (attempt_->answered & electorate.voters).size() >= majority(electorate.voters.size()) &&
-         attempt_->answered.includes((electorate.voters & electorate.live) - electorate.abstaining);
+  const PrincipalSet counted = electorate.voters - electorate.dissenting;
+  return (attempt_->answered & counted).size() >= majority(electorate.voters.size()) &&
+         attempt_->answered.includes((counted & electorate.live) - electorate.abstaining);
 }
 
 void Registry::retry(const Electorate& electorate) {
   if (!attempt_) return;
+  if (attempt_->voters != electorate.voters) return abandon();
   if (has_quorum(electorate)) {
     if (attempt_->is_prepared) {
       if (learn(attempt_->value)) electorate.live.for_each([&](PrincipalId node) { inform(node); });

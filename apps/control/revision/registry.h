@@ -31,7 +31,8 @@ class Registry {
 
   /// Begins a new ballot for the next version. Another value may be chosen.
   void propose(Bytes value, std::uint64_t nonce, const Electorate& electorate);
-  /// Repeats the messages of the ballot that are still unanswered.
+  /// Repeats the messages of the ballot that are still unanswered. The ballot ends if the voters
+  /// have changed, which happens only before the first decision.
   void retry(const Electorate& electorate);
   /// False once a version is decided, or a higher ballot is seen.
   bool is_proposing() const { return attempt_.has_value(); }
@@ -45,6 +46,7 @@ class Registry {
   struct Attempt {
     RegistryBallot ballot;
     Bytes value;
+    PrincipalSet voters;
     bool is_prepared = false;
     RegistryBallot highest_accepted{};
     PrincipalSet answered{};

@@ -77,6 +77,80 @@ TEST(RegistryTest, ALostDiskIsHarmlessOnlyBecauseAllLiveVotersAnswer) {
   EXPECT_GT(most_decisions_under({.wipes_a_voter = true, .voters_seem_down = true}), 1U);
 }
 
+PrincipalSet nodes_named(std::string_view digits) {
+  PrincipalSet nodes;
+  for (const char digit : digits)
+    nodes.insert(PrincipalId{static_cast<std::uint32_t>(digit - '0')});
+  return nodes;
+}
+
+/// Whether the nodes, which hear only each other, decide on a first revision.
+bool decides_alone(const Deployment& deployment, const ObjectReports& side) {
+  Electorate electorate = first_electorate(deployment, side);
+  std::map<PrincipalId, Registry> nodes;
+  for (const auto& [node, objects] : side) {
+    electorate.live.insert(node);
+    nodes.emplace(node, RegistryState{});
+  }
+  if (nodes.empty()) return false;
+  nodes.begin()->second.propose(proposal(1, 1), 1, electorate);
+  for (int round = 0; round < 6; ++round) {
+    for (auto& [from, registry] : nodes) {
+      for (const auto& [to, message] : registry.take_output().messages) {
+        if (nodes.contains(to)) nodes.at(to).on_message(from, message, electorate);
+      }
+    }
+  }
+  return nodes.begin()->second.version() == 1;
+}
+
+TEST(RegistryTest, AtMostOneSideOfAPartitionDecidesTheFirstRevision) {
+  struct Logged {
+    std::uint64_t epoch;
+    std::string_view members;
+  };
+  struct Cluster {
+    std::string name;
+    std::vector<std::vector<Logged>> nodes;  ///< For each node, the members of each object.
+    std::size_t nodes_known;                 ///< To the side of node 0, which missed a reload.
+  };
+  const Logged first{0, "012"};
+  const Logged last{6, "345"};
+  const std::vector<Logged> grown{first, {3, "012345"}};
+  const std::vector<Cluster> clusters{
+      {"all members were replaced", {{first}, {{4, "2345"}}, {last}, {last}, {last}, {last}}, 3},
+      {"an epoch misleads", {{{9, "012"}}, {{4, "2345"}}, {last}, {last}, {last}, {last}}, 6},
+      {"a second object grew",
+       {{first, {0, "0"}}, {first, {0, "0"}}, grown, grown, grown, grown},
+       6}};
+  for (const Cluster& cluster : clusters) {
+    SCOPED_TRACE(cluster.name);
+    Deployment deployment;
+    deployment.principals.resize(cluster.nodes.size());
+    for (const Logged& initial : cluster.nodes.front()) {
+      ObjectEntry& object = deployment.objects.emplace_back();
+      object.instance = InstanceId{static_cast<std::uint16_t>(deployment.objects.size())};
+      object.membership.members = nodes_named(initial.members);
+    }
+    Deployment outdated = deployment;
+    outdated.principals.resize(cluster.nodes_known);
+    for (unsigned cut = 0; cut < 1U << cluster.nodes.size(); cut += 2) {
+      std::array<ObjectReports, 2> sides;
+      for (std::uint32_t node = 0; node < cluster.nodes.size(); ++node) {
+        auto& objects = sides.at(cut >> node & 1U)[PrincipalId{node}];
+        for (const Logged& each : cluster.nodes[node]) {
+          const InstanceId id{static_cast<std::uint16_t>(objects.size() + 1)};
+          objects[id] = {each.epoch, nodes_named(each.members)};
+        }
+      }
+      EXPECT_FALSE(decides_alone(outdated, sides[0]) && decides_alone(deployment, sides[1])) << cut;
+      if (cut == 0) {
+        EXPECT_TRUE(decides_alone(deployment, sides[0]));
+      }
+    }
+  }
+}
+
 TEST(RegistryTest, OneUntrustedNodeCanNeitherProposeNorAnnounce) {
   const Electorate electorate{{PrincipalId{0}}, {PrincipalId{0}}, 1};
   Registry registry{RegistryState{}};
