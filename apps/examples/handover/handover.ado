@@ -257,6 +257,58 @@ DApp Handover(g: Instance*) REFINES Counters {
   SOMETIMES HandedOver == g[LEN(g) - 1].opened AND g[LEN(g) - 1].state.y > 0;
 }
 
+-- For each successor, the cluster's registry decides once: to authorize the release, or to cancel.
+ADO Registry {
+  shared Map<Nat, Bool> authorized := {};
+  method Bool decide(Nat to, Bool authorizes) {
+    if (NOT (to IN KEYS(authorized))) { authorized[to] := authorizes; }
+    return authorized[to];
+  }
+}
+
+-- A handover as `parley apply` runs it. Nodes delete a successor as soon as the registry has
+-- cancelled it, without an answer from either instance.
+DApp Change(g: Instance*, registry: Registry) REFINES Counters {
+  proc Nat add(Nat name, Nat key) {
+    Nat at := 0;
+    while (TRUE) {
+      r := g[at].add(at, Op(Session, name, key))+;
+      if (r.verdict == Done) { return r.n; }
+      if (r.verdict == Moved) { at := r.n; }
+    }
+  }
+
+  -- The mover seals before it asks, as it does when the object's code changes.
+  proc move(Nat from, Nat to, Bool all) {
+    v := g[from].begin(from, to)+;
+    if (v.stage == Cancelled) { return; }
+    if (v.stage == Copying) {
+      g[to].install(v.base)+;
+      v := g[from].seal(to, 0)+;
+      if (v.stage == Sealed) { g[to].replay(0, v.tail)+; }
+      if (BUG != 14) {
+        authorized := registry.decide(to, TRUE)+;
+        if (NOT authorized) { return; }
+      }
+      released := g[from].release(to, all)+;
+      if (NOT released) { return; }
+    }
+    g[to].open()+;
+  }
+
+  -- The first call is the cancellation. Any node tells the source later.
+  proc give_up(Nat from, Nat to) {
+    authorized := registry.decide(to, FALSE)+;
+    if (BUG == 15 AND NOT authorized) { return; }
+    cancelled := g[from].cancel(to)+;
+    if (NOT cancelled) { g[to].open()+; }
+  }
+
+  INVARIANT NoOwnerDeleted == FORALL to IN KEYS(registry.authorized) :
+    registry.authorized[to] OR NOT (1 IN KEYS(g[0].gone) AND g[0].gone[1] == to);
+  SOMETIMES HandedOver == g[LEN(g) - 1].opened AND g[LEN(g) - 1].state.y > 0;
+}
+
 TEST without_faults OF Handover {
   g = 2;
   a: add(1, 1), get(1);
@@ -329,6 +381,21 @@ TEST split OF Handover {
   b: get_both();
   m: move(0, 1, FALSE);
   FAIL <= 1;
+}
+
+TEST registry_cancels OF Change {
+  g = 2;
+  a: add(1, 1);
+  m: move(0, 1, TRUE);
+  c: give_up(0, 1);
+  FAIL <= 1;
+}
+
+TEST superseded OF Change {
+  g = 3;
+  a: add(1, 1);
+  m: move(0, 1, TRUE);
+  n: give_up(0, 1), move(0, 2, TRUE);
 }
 
 -- Wrong variants.
@@ -454,5 +521,23 @@ TEST only_one_mover OF Handover {
   a: add(1, 1), get(1);
   m: move(0, 1, TRUE);
   CRASH <= 1;
+  EXPECT ENDS;
+}
+
+TEST releases_unauthorized OF Change {
+  g = 2;
+  BUG = 14;
+  a: add(1, 1);
+  m: move(0, 1, TRUE);
+  c: give_up(0, 1);
+  EXPECT NoOwnerDeleted;
+}
+
+TEST source_never_told OF Change {
+  g = 2;
+  BUG = 15;
+  a: add(1, 1);
+  m: move(0, 1, TRUE);
+  c: give_up(0, 1);
   EXPECT ENDS;
 }
