@@ -139,6 +139,10 @@ void Handovers::begin(InstanceId successor) {
   if (Run* const run = run_of(successor)) run->mover.allow_begin(service_.driver().now());
 }
 
+void Handovers::allow_release(InstanceId successor) {
+  if (Run* const run = run_of(successor)) run->mover.allow_release();
+}
+
 void Handovers::cancel(InstanceId successor) {
   if (Run* const run = run_of(successor)) run->mover.cancel();
 }

@@ -29,9 +29,11 @@ class Handovers {
   /// Acts on the instances in the tables. Movers make calls only if `is_running`.
   void follow_tables(bool is_running);
 
-  // These three are idempotent, and ignore an unknown successor.
+  // These four are idempotent, and ignore an unknown successor.
   /// Precondition: all nodes that take the object's calls run the successor.
   void begin(InstanceId successor);
+  /// Precondition: the registry can no longer cancel the handover by itself.
+  void allow_release(InstanceId successor);
   /// The handover may still end as opened.
   void cancel(InstanceId successor);
   /// Precondition: some node has seen the successor opened.

@@ -80,15 +80,17 @@ Status check_recorded_code(const FilePath& directory, const Tables& tables,
 }
 
 Error other_code_error(const Tables& tables, const ObjectEntry& object, const ObjectCode& written) {
-  return {ErrorCode::Configuration,
-          "object " + object.name + ": its log was written by " + describe_code(written) +
-              ", and this node has " + describe_code(code_of(tables, object)) +
-              ", which could give the entries another meaning. Restore the plugin and its "
-              "settings; the data is unchanged.\n" +
-              how_to_change_code(tables, object) +
-              ". If the other members have already upgraded, replace this node's data from them.\n"
-              "A plugin that keeps the meaning of the log can declare a compatible version or "
-              "setting instead"};
+  return {
+      ErrorCode::Configuration,
+      "object " + object.name + ": its log was written by " + describe_code(written) +
+          ", and this node has " + describe_code(code_of(tables, object)) +
+          ", which could give the entries another meaning. Restore the plugin and its "
+          "settings; the data is unchanged.\n" +
+          how_to_change_code(tables, object) +
+          ". If the other members have already upgraded and serve the object, rename this node's "
+          "directory and keep it, so that the node recovers from them.\n"
+          "A plugin that keeps the meaning of the log can declare a compatible version or "
+          "setting instead"};
 }
 
 }  // namespace parley

@@ -31,6 +31,14 @@ PrincipalSet PeerTable::beyond_version(std::uint64_t version) const {
   return nodes;
 }
 
+PrincipalSet PeerTable::running_version(std::uint64_t version) const {
+  PrincipalSet nodes;
+  for (const auto& [node, heard] : heard_) {
+    if (heard.report.version == version && heard.report.has_adopted) nodes.insert(node);
+  }
+  return nodes;
+}
+
 PrincipalSet PeerTable::in_conflict(std::uint64_t version, std::uint64_t digest) const {
   PrincipalSet nodes;
   for (const auto& [node, heard] : heard_) {
@@ -56,9 +64,7 @@ void PeerTable::record_histories(Revision& next, const PrincipalSet& live) const
       holders[instance][id].insert(node);
   }
   if (!next.histories) {
-    PrincipalSet needed = next.nodes_in(NodeStage::Joined);
-    if (next.version == 1) needed -= next.excused;
-    if (!(live & with_standing()).includes(needed)) return;
+    if (!(live & with_standing()).includes(next.readers())) return;
     next.histories.emplace();
   }
   HistoryIds& ids = *next.histories;

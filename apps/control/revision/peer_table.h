@@ -19,6 +19,8 @@ class PeerTable {
   /// The nodes whose latest report is about this version.
   PrincipalSet at_version(std::uint64_t version) const;
   PrincipalSet beyond_version(std::uint64_t version) const;
+  /// Those that also run it.
+  PrincipalSet running_version(std::uint64_t version) const;
   /// Those at the version that hold another revision under that number.
   PrincipalSet in_conflict(std::uint64_t version, std::uint64_t digest) const;
   /// The nodes whose latest report has a standing, in which this flag is set unless it is null.
@@ -34,7 +36,8 @@ class PeerTable {
     StepOutcome outcome = StepOutcome::Pending;
     std::string detail{};
   };
-  /// Of the current step. Without one, it is Done once the live nodes run the revision.
+  /// Of the current step. Without one, it is Done once the live nodes run the revision. A handover
+  /// whose release is withheld is Done once it is ready for the release.
   Verdict verdict(const Revision& revision, const PrincipalSet& live) const;
 
  private:

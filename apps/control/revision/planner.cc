@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "apps/control/revision/differences.h"
+#include "apps/control/revision/running_change.h"
 #include "apps/service/resp_settings.h"
 #include "core/kernel/dapp_factory.h"
 
@@ -26,17 +27,21 @@ bool is_wired_to(const auto& entries, InstanceId target) {
   });
 }
 
-Status excuse(Revision& revision, const std::vector<std::string>& names) {
-  for (const std::string& name : names) {
-    if (const std::optional<PrincipalId> node = revision.node(name)) {
-      revision.excused.insert(*node);
-    } else if (std::ranges::count(revision.nodes, name, &NodeRecord::name) == 0) {
-      return Error{ErrorCode::Configuration, "--without: expected one of " +
-                                                 revision.names_of(revision.present()) +
-                                                 ", found '" + name + "'"};
-    }
-  }
-  return {};
+struct Inputs {
+  const ChangeRequest& request;
+  const Survey& survey;
+  const DocumentReader& read;
+};
+
+bool is_on_disk(const DefinedObject& object) {
+  const Plugin* store = object.catalogue.find(PARLEY_KIND_STORE, object.entry.store.name);
+  return store != nullptr && (store->descriptor->guarantees & PARLEY_GUARANTEE_DURABLE) != 0;
+}
+
+bool can_record_safeguards(const Revision& next, const Survey& survey) {
+  return next.histories || std::ranges::all_of(next.readers().members(), [&](PrincipalId node) {
+           return survey.local.contains(node);
+         });
 }
 
 class Planner {
@@ -56,8 +61,10 @@ class Planner {
              .reserved_through = current_.reserved_through,
              .voters = current_.version == 0 ? survey_.voters : current_.voters,
              .histories = current_.histories,
+             .safeguards = current_.safeguards.value_or(Safeguards{}),
              .applied = current_.applied};
     plan_nodes();
+    discard_kept_copies();
     // What happens to an object depends on what happens to its configuration master.
     for (const bool oracles : {true, false}) {
       for (const ObjectEntry& object : wanted_.deployment.objects) {
@@ -294,7 +301,8 @@ class Planner {
     successor.extra_hosts = (was.entry.callers() & current_.present()) - next_.excused;
     add_step(StepKind::Handover,
              "hand over " + name + " (" + joined_by("; ", found.definition) + ')', successor.id);
-    add_step(StepKind::Retire, "delete the previous copy of " + name, was.entry.instance);
+    next_.safeguards->withheld.push_back(successor.id);
+    plan_retirement(was, now);
     release_extra_hosts(successor, now);
     warn_of_losses(was, now);
     if (found.changes_code) {
@@ -347,12 +355,36 @@ class Planner {
         !now.capabilities().declares(PARLEY_GUARANTEE_STREAMS_RECOVERY))
       warnings_.push_back(
           name + " loses a capability: `parley objects salvage` cannot read the new backend's log");
-    const auto is_durable = [](const DefinedObject& object) {
-      const Plugin* store = object.catalogue.find(PARLEY_KIND_STORE, object.entry.store.name);
-      return store != nullptr && (store->descriptor->guarantees & PARLEY_GUARANTEE_DURABLE) != 0;
-    };
-    if (is_durable(was) && !is_durable(now)) {
+  }
+
+  void plan_retirement(const DefinedObject& was, const DefinedObject& now) {
+    const std::string& name = now.entry.name;
+    const InstanceId source = was.entry.instance;
+    if (is_on_disk(was) && !is_on_disk(now)) {
       add_loss(name + " is no longer stored on disk");
+      if (is_listed(request_.deletes, name)) {
+        deleted_names_.push_back(name);
+      } else if (can_record_safeguards(next_, survey_)) {
+        next_.safeguards->kept[source] = name;
+        const bool is_readable = was.capabilities().declares(PARLEY_GUARANTEE_STREAMS_RECOVERY);
+        warnings_.push_back("the last durable copy of " + name + " stays on disk until an apply " +
+                            "has --delete " + name + "; `parley objects salvage` " +
+                            (is_readable ? "reads it" : "cannot read its log, so export it first"));
+        return add_step(StepKind::Retire, "stop the previous copy of " + name, source);
+      } else {
+        add_loss("the last durable copy of " + name + " is deleted, because not every node is " +
+                 "known to run this release; export it first");
+      }
+    }
+    add_step(StepKind::Retire, "delete the previous copy of " + name, source);
+  }
+
+  void discard_kept_copies() {
+    for (const std::string& name : request_.deletes) {
+      const auto is_named = [&](const auto& each) { return each.second == name; };
+      if (std::erase_if(next_.safeguards->kept, is_named) == 0) continue;
+      deleted_names_.push_back(name);
+      add_step(StepKind::Adopt, "delete the copy of " + name + " that was kept for salvage");
     }
   }
 
@@ -462,56 +494,42 @@ class Planner {
   std::map<std::string, std::uint64_t> memory_bytes_;
 };
 
-/// A repeated command follows the change in progress, and may excuse more nodes from it.
-Result<ChangePlan> resume_change(const Revision& current, const ChangeRequest& request,
-                                 const Document& document) {
-  const auto is_handed_over = [&](const std::string& name) {
-    return std::ranges::any_of(current.steps, [&](const PlanStep& step) {
-      const InstanceRecord* record = current.instance(step.instance);
-      return step.kind == StepKind::Handover && record != nullptr && record->name == name;
-    });
-  };
-  const Document& applied = current.documents.back();
-  if (applied.content != document.content || applied.plugins != document.plugins ||
-      applied.members != document.members || !std::ranges::all_of(request.renews, is_handed_over)) {
-    return Error{ErrorCode::Unavailable, "revision " + std::to_string(current.number) +
-                                             " is still being applied (" + current.step()->text +
-                                             "); wait for it, or run `parley apply FILE --cancel`"};
-  }
-  ChangePlan plan{current};
-  if (Status known = excuse(plan.next, request.without); !known) return known.error();
-  plan.is_new = plan.next.excused != current.excused;
-  if (plan.is_new) ++plan.next.version;
-  return plan;
-}
-
-Result<ChangePlan> plan_document(const Revision& current, Document document,
-                                 const ChangeRequest& request, const Survey& survey,
-                                 const DocumentReader& read) {
-  document.principals = current.principal_names();
-  const Result<Contents> wanted = read(document);
-  if (!wanted) return wanted.error();
-  document.plugins = wanted->plugins;
-  if (current.step() != nullptr) return resume_change(current, request, document);
-  const Result<Contents> running = compose(current, read);
+/// `document` has the nodes of `current`, and `wanted` is its content.
+Result<ChangePlan> plan_steps(const Revision& current, Document document, const Contents& wanted,
+                              const Inputs& inputs) {
+  const Result<Contents> running = compose(current, inputs.read);
   if (!running) return running.error();
   Result<ChangePlan> plan =
-      Planner{current, request, survey, *running, *wanted}.run(std::move(document));
+      Planner{current, inputs.request, inputs.survey, *running, wanted}.run(std::move(document));
   if (!plan || !plan->is_new) return plan;
   // Later versions are slightly longer.
   if (encode_revision(plan->next).size() > revision_size_max / 4 * 3) {
     return Error{ErrorCode::Configuration,
                  "expected at most 3 MiB of old and new deployment files and sources, found more"};
   }
-  if (const Result<Contents> next = compose(plan->next, read); !next) return next.error();
+  if (const Result<Contents> next = compose(plan->next, inputs.read); !next) return next.error();
   return plan;
+}
+
+Result<ChangePlan> plan_document(const Revision& current, Document document, const Inputs& inputs) {
+  document.principals = current.principal_names();
+  const Result<Contents> wanted = inputs.read(document);
+  if (!wanted) return wanted.error();
+  document.plugins = wanted->plugins;
+  const auto plan_from = [&](const Revision& from) {
+    return plan_steps(from, document, *wanted, inputs);
+  };
+  if (current.step() == nullptr) return plan_from(current);
+  if (repeats_change(current, inputs.request, document))
+    return resume_change(current, inputs.request);
+  return supersede_change(current, inputs.survey.is_stuck, plan_from);
 }
 
 }  // namespace
 
 Result<ChangePlan> plan_change(const Revision& current, const ChangeRequest& request,
                                const Survey& survey, const DocumentReader& read) {
-  return plan_document(current, {.content = request.content}, request, survey, read);
+  return plan_document(current, {.content = request.content}, {request, survey, read});
 }
 
 Result<ChangePlan> plan_member_change(const Revision& current, const std::string& object,
@@ -537,7 +555,9 @@ Result<ChangePlan> plan_member_change(const Revision& current, const std::string
   (current.present() - survey.live).for_each([&](PrincipalId node) {
     request.without.push_back(current.nodes[node.value].name);
   });
-  return plan_document(current, std::move(document), request, survey, read);
+  Survey unhurried = survey;
+  unhurried.is_stuck = false;  // A member command has no file that could correct a change.
+  return plan_document(current, std::move(document), {request, unhurried, read});
 }
 
 }  // namespace parley::revision

@@ -31,7 +31,8 @@ struct ChangePlan {
   std::vector<std::string> edits{};   ///< How the file differs from the last applied one.
 };
 
-/// The error has one line per reason.
+/// The plan supersedes a change in progress if that is stuck and abandonable. The error has one
+/// line per reason.
 Result<ChangePlan> plan_change(const Revision& current, const ChangeRequest& request,
                                const Survey& survey, const DocumentReader& read);
 

@@ -115,6 +115,8 @@ void Reconciler::on_tick() {
   if (!is_busy && now() < report_at_) return;
   report_at_ = now() + idle_ticks * options_.tick;
   send_reports();
+  if (stored_ != nullptr && stored_->step() != nullptr)
+    stalls_.observe(*stored_, peers_.verdict(*stored_, live()).detail, now());
   answer_surveys();
   registry_.retry(electorate());
   submission_ ? continue_submission() : coordinate();
@@ -340,8 +342,15 @@ void Reconciler::answer_surveys() {
       const PrincipalSet deciding = electorate().voters & present_nodes(deployment());
       if (!deciding.empty()) result.voters = deciding;
     }
+    result.is_stuck = is_stuck();
     each.done(result);
   }
+}
+
+bool Reconciler::is_stuck() const {
+  if (stored_ == nullptr || stored_->step() == nullptr) return false;
+  const PrincipalSet working = heard() & peers_.running_version(stored_->version);
+  return stalls_.is_stuck(!working.includes(stored_->present() - stored_->excused), now());
 }
 
 void Reconciler::submit(const Revision& next, Done done) {
@@ -375,6 +384,8 @@ void Reconciler::begin_submission(const Revision& next, const PrincipalSet& chec
     refusal = {ErrorCode::Unavailable, "this node is proposing another change; repeat the command"};
   } else if (next.version != (stored_ == nullptr ? 0 : stored_->version) + 1) {
     refusal = lost_to_another_version();
+  } else if (next.safeguards && !next.safeguards->kept.empty() && !next.histories) {
+    refusal = {ErrorCode::Unavailable, "a node has gone silent since the plan; repeat the command"};
   }
   if (refusal) return service_.driver().post([done, refusal] { done(*refusal); });
   submission_ = Submission{encode_revision(next), service_.driver().draw_number(), checkers,
@@ -455,10 +466,7 @@ std::optional<Revision> Reconciler::next_version() const {
 std::optional<Revision> Reconciler::next_step_or_voters() const {
   const Revision& current = *stored_;
   const PlanStep* const step = current.step();
-  if (step != nullptr && current.is_cancelling && step->kind != StepKind::Handover &&
-      step->kind != StepKind::Retire) {
-    return after_failure(current, "cancelled");
-  }
+  if (current.is_cancelling && current.is_abandonable()) return after_failure(current, "cancelled");
   if (adopted_version_ != current.version) return std::nullopt;
   // The voters follow the members, once a majority of these can take over.
   if (step == nullptr || step->kind == StepKind::RemoveNodes) {
@@ -475,7 +483,8 @@ std::optional<Revision> Reconciler::next_step_or_voters() const {
   }
   const PeerTable::Verdict verdict = peers_.verdict(current, live());
   if (verdict.outcome == StepOutcome::Pending) return std::nullopt;
-  if (verdict.outcome == StepOutcome::Done) return after_step(current);
+  if (verdict.outcome == StepOutcome::Done)
+    return current.withholds_release() ? after_authorization(current) : after_step(current);
   return after_failure(current, current.is_cancelling ? "cancelled" : verdict.detail);
 }
 

@@ -10,6 +10,7 @@
 #include "apps/control/revision/abstention.h"
 #include "apps/control/revision/identity_guard.h"
 #include "apps/control/revision/registry.h"
+#include "apps/control/revision/stall_watch.h"
 #include "apps/control/revision/step_runner.h"
 
 namespace parley::revision {
@@ -62,7 +63,8 @@ class Reconciler {
   /// Has every node that is not excused check the revision, and then proposes it. It fails if
   /// another version is decided first.
   void submit(const Revision& next, Done done);
-  /// Abandons the remaining steps. A handover that cannot be cancelled any more finishes first.
+  /// Abandons the remaining steps. If the registry has authorized a handover's release, that
+  /// handover finishes first, unless its source still takes the cancellation.
   void cancel(const Done& done);
   /// Collects the reports of all nodes for a while. Without it, `progress` settles only at a voter.
   void watch();
@@ -111,6 +113,7 @@ class Reconciler {
   void on_check(PrincipalId from, const RegistryMessage& message);
   void on_checked(PrincipalId from, const RegistryMessage& message);
   void answer_surveys();
+  bool is_stuck() const;
   void begin_submission(const Revision& next, const PrincipalSet& checkers, Done done);
   void continue_submission();
   void end_submission(const Status& status);
@@ -128,6 +131,7 @@ class Reconciler {
   PeerTable peers_;
   Abstention abstention_;
   StepRunner runner_;
+  StallWatch stalls_;
   std::unique_ptr<ServiceDriver::Timer> timer_;
   Duration started_at_;
   SharedRevision stored_;

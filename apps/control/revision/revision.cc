@@ -5,6 +5,7 @@
 #include <set>
 
 #include "apps/control/revision/field_codec.h"
+#include "core/base/assert.h"
 
 namespace parley::revision {
 
@@ -21,13 +22,16 @@ auto fields_of(MaybeConst<InstanceRecord> auto& i) {
 auto fields_of(MaybeConst<PlanStep> auto& s) {
   return std::tie(s.kind, s.text, s.instance, s.nodes);
 }
+auto fields_of(MaybeConst<Safeguards> auto& s) {
+  return std::tie(s.withheld, s.cancelled, s.kept);
+}
 auto fields_of(MaybeConst<AppliedSettings> auto& a) {
   return std::tie(a.changed_in, a.password_verifier, a.time_ms, a.user);
 }
 auto fields_of(MaybeConst<Revision> auto& r) {
   return std::tie(r.number, r.version, r.origin_digest, r.documents, r.nodes, r.instances,
                   r.deleted, r.reserved_through, r.voters, r.excused, r.steps, r.steps_done,
-                  r.is_cancelling, r.failure, r.histories, r.applied);
+                  r.is_cancelling, r.failure, r.histories, r.safeguards, r.applied);
 }
 
 namespace {
@@ -82,6 +86,16 @@ void conclude_change(Revision& revision) {
 }
 
 }  // namespace
+
+bool Revision::withholds_release() const {
+  return step() != nullptr && step()->kind == StepKind::Handover && safeguards &&
+         std::ranges::count(safeguards->withheld, step()->instance) > 0;
+}
+
+bool Revision::is_abandonable() const {
+  if (step() == nullptr || step()->kind == StepKind::Retire) return false;
+  return step()->kind != StepKind::Handover || withholds_release();
+}
 
 const InstanceRecord* Revision::instance(InstanceId id) const {
   const auto found = std::ranges::find(instances, id, &InstanceRecord::id);
@@ -141,6 +155,9 @@ std::string Revision::names_of(const PrincipalSet& set) const {
 void Revision::erase(InstanceId id) {
   std::erase_if(instances, [&](const InstanceRecord& each) { return each.id == id; });
   deleted.push_back(id);
+  if (!safeguards) return;
+  std::erase(safeguards->withheld, id);
+  safeguards->cancelled.erase(id);
 }
 
 Revision after_step(Revision revision) {
@@ -181,6 +198,14 @@ Revision after_step(Revision revision) {
 }
 
 Revision after_failure(Revision revision, std::string reason) {
+  if (revision.withholds_release()) {
+    const InstanceRecord& successor = *revision.instance(revision.step()->instance);
+    revision.safeguards->cancelled[successor.predecessor] = successor.id;
+  }
+  if (revision.safeguards) {
+    std::erase_if(revision.safeguards->kept,
+                  [&](const auto& each) { return revision.instance(each.first) != nullptr; });
+  }
   ++revision.version;
   revision.is_cancelling = false;
   revision.failure = reason.empty() ? "the step failed" : std::move(reason);
@@ -190,11 +215,25 @@ Revision after_failure(Revision revision, std::string reason) {
   return revision;
 }
 
+Revision after_authorization(Revision revision) {
+  PARLEY_ASSERT(revision.withholds_release());
+  ++revision.version;
+  std::erase(revision.safeguards->withheld, revision.step()->instance);
+  return revision;
+}
+
+/// A decoder tells the optional fields apart by their position, so none may follow a missing one.
 Bytes encode_revision(const Revision& revision) {
-  if (revision.histories || !revision.applied) return encode_fields(revision);
-  Revision older = revision;  // Some node cannot decode either field yet.
-  older.applied.reset();
-  return encode_fields(older);
+  if (revision.safeguards ? revision.histories.has_value() : !revision.applied)
+    return encode_fields(revision);
+  Revision encodable = revision;
+  if (revision.histories) {
+    encodable.safeguards.emplace();
+  } else {  // Some node cannot decode any of them yet.
+    encodable.safeguards.reset();
+    encodable.applied.reset();
+  }
+  return encode_fields(encodable);
 }
 
 std::optional<Revision> decode_revision(ByteView bytes) {

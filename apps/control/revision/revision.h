@@ -75,6 +75,16 @@ struct PlanStep {
 /// The random ids of docs/operating/histories.md, by instance.
 using HistoryIds = std::map<InstanceId, std::uint64_t>;
 
+/// What keeps a change from losing data (docs/concepts/handover.md).
+struct Safeguards {
+  /// Successors to which no source may be released yet. The registry alone can cancel these.
+  std::vector<InstanceId> withheld{};
+  /// By source: the last successor that the registry has cancelled, perhaps without its knowledge.
+  std::map<InstanceId, InstanceId> cancelled{};
+  /// Former sources whose logs stay on disk for salvage, with the names of their objects.
+  std::map<InstanceId, std::string> kept{};
+};
+
 /// What nodes need beside the file to take its settings (node_settings.h).
 struct AppliedSettings {
   /// For each setting that an apply has changed, the number of the latest such revision.
@@ -101,12 +111,17 @@ struct Revision {
   std::string failure{};  ///< Why the remaining steps were abandoned.
   /// Of the objects, and of the earliest deleted ones. Nullopt until all nodes can decode it.
   std::optional<HistoryIds> histories{};
-  std::optional<AppliedSettings> applied{};  ///< Only together with `histories`.
+  std::optional<Safeguards> safeguards{};    ///< Only together with `histories`.
+  std::optional<AppliedSettings> applied{};  ///< Likewise.
 
   /// Null unless a change is in progress.
   const PlanStep* step() const {
     return failure.empty() && steps_done < steps.size() ? &steps[steps_done] : nullptr;
   }
+  /// Whether the current step is a handover whose release the registry has not authorized.
+  bool withholds_release() const;
+  /// Whether the registry can abandon the change in progress without an answer from any object.
+  bool is_abandonable() const;
   const InstanceRecord* instance(InstanceId id) const;
   InstanceRecord* instance(InstanceId id);
   const InstanceRecord* current(std::string_view name) const;
@@ -115,6 +130,10 @@ struct Revision {
   PrincipalSet nodes_in(NodeStage stage) const;
   PrincipalSet present() const {
     return nodes_in(NodeStage::Joining) | nodes_in(NodeStage::Joined);
+  }
+  /// The nodes that must be able to decode a field before the revision may have it.
+  PrincipalSet readers() const {
+    return nodes_in(NodeStage::Joined) - (version == 1 ? excused : PrincipalSet{});
   }
   /// The nodes that the change in progress removes.
   PrincipalSet leaving() const;
@@ -129,8 +148,11 @@ using SharedRevision = std::shared_ptr<const Revision>;
 
 /// The next version, in which the current step is done. Precondition of both: there is a step.
 Revision after_step(Revision revision);
-/// The next version, without the remaining steps. No handover may be undecided.
+/// The next version, without the remaining steps. A handover in progress must be withheld, or
+/// cancelled at its source.
 Revision after_failure(Revision revision, std::string reason);
+/// The next version, in which the source may be released. Precondition: it `withholds_release`.
+Revision after_authorization(Revision revision);
 
 Bytes encode_revision(const Revision& revision);
 /// Accepts any bytes. All numbers of nodes, documents and pending steps in the result are valid.

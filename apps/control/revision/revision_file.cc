@@ -18,7 +18,8 @@ Result<RegistryState> read_revision_file(const FilePath& directory) {
   if (fault.empty()) return RegistryState{};
   return Error{ErrorCode::Io, "cannot read " + (directory / revision_file_names[0]).string() +
                                   " or its spare copy: " + fault +
-                                  "; copy the file from another node"};
+                                  ". Keep the directory, and copy that file from a current node of "
+                                  "the same cluster"};
 }
 
 Status write_revision_file(const FilePath& directory, const RegistryState& state) {

@@ -11,6 +11,7 @@ StepRunner::StepRunner(ObjectService& service, MemberChanger::Progress progress,
                        Duration retire_after)
     : service_(service),
       changer_(service.driver(), service.tables(), std::move(progress)),
+      cancelled_(service),
       retire_after_(retire_after) {}
 
 void StepRunner::run(const Revision& revision, bool is_confirmed) {
@@ -19,11 +20,12 @@ void StepRunner::run(const Revision& revision, bool is_confirmed) {
     began_ = retry_at_ = service_.driver().now();
     verdict_ = {};
   }
+  if (revision.safeguards) cancelled_.tell_sources(revision.safeguards->cancelled);
   if (verdict_.outcome != StepOutcome::Pending) return;
   const PlanStep* step = revision.step();
   switch (step == nullptr ? StepKind::Adopt : step->kind) {
     case StepKind::Handover:
-      return hand_over(step->instance, revision.is_cancelling);
+      return hand_over(revision, step->instance);
     case StepKind::Retire:
       return retire(revision, step->instance);
     case StepKind::AddMember:
@@ -35,11 +37,12 @@ void StepRunner::run(const Revision& revision, bool is_confirmed) {
   }
 }
 
-void StepRunner::hand_over(InstanceId successor, bool cancels) {
+void StepRunner::hand_over(const Revision& revision, InstanceId successor) {
   Handovers& handovers = service_.handovers();
-  cancels ? handovers.cancel(successor) : handovers.begin(successor);
+  revision.is_cancelling ? handovers.cancel(successor) : handovers.begin(successor);
+  if (!revision.withholds_release()) handovers.allow_release(successor);
   const HandoverProgress progress = handovers.progress(successor);
-  if (progress.phase == HandoverPhase::Opened) {
+  if (progress.phase == HandoverPhase::Opened || progress.awaits_release) {
     verdict_ = {StepOutcome::Done};
   } else if (progress.phase == HandoverPhase::Cancelled) {
     verdict_ = {StepOutcome::Failed, progress.reason};
@@ -48,6 +51,7 @@ void StepRunner::hand_over(InstanceId successor, bool cancels) {
     if (const std::uint64_t copied = progress.copied_bytes >> 20; copied > 0) {
       verdict_.detail += ", " + std::to_string(copied) + " MiB copied";
     }
+    if (!progress.reason.empty()) verdict_.detail += "; " + progress.reason;
   }
 }
 

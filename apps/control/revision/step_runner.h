@@ -5,6 +5,7 @@
 #pragma once
 
 #include "apps/control/revision/peer_table.h"
+#include "apps/service/cancelled_handovers.h"
 #include "apps/service/member_changer.h"
 
 namespace parley {
@@ -25,12 +26,13 @@ class StepRunner {
   }
 
  private:
-  void hand_over(InstanceId successor, bool cancels);
+  void hand_over(const Revision& revision, InstanceId successor);
   void retire(const Revision& revision, InstanceId source);
   void change_members(const PlanStep& step);
 
   ObjectService& service_;
   MemberChanger changer_;
+  CancelledHandovers cancelled_;
   Duration retire_after_;
   std::uint64_t version_ = 0;
   Duration began_{};

@@ -46,7 +46,9 @@ std::optional<std::string> take_value(std::string_view& rest, std::string_view b
 Error unfit(const FilePath& directory, const std::string& why) {
   return {ErrorCode::Configuration,
           directory.string() + ": " + why +
-              "; point data_dir elsewhere, or move the old data away: mv " +
+              ". The directory may hold the last copy of its data, so do not delete it. If the "
+              "other nodes serve this node's objects, or if you mean to start a new cluster, point "
+              "data_dir elsewhere or rename the directory: mv " +
               shell_word(directory.string()) + ' ' + shell_word(directory.string() + ".old")};
 }
 
@@ -55,8 +57,8 @@ Error edited(const FilePath& directory, const std::string& why) {
   return {ErrorCode::Configuration,
           directory.string() + ": " + why +
               ". Keep the directory: start the node with the previous file, and make the change "
-              "with `parley apply`. Only a node that has never been ready may start with an empty "
-              "directory instead"};
+              "with `parley apply`. If this node has never been ready, you may rename its "
+              "directory instead, and start it again"};
 }
 
 /// What was written under another deployment can be carried over.
@@ -267,12 +269,16 @@ std::optional<std::string> read_record_file(const FilePath& path) {
   return text ? std::optional{std::move(*text)} : std::nullopt;
 }
 
-/// A new instance may take the name of a deleted one whose data has yet to be erased.
+/// A new instance may take the name of a deleted one whose data has yet to be erased. A log that
+/// only another cluster's revision deleted gets its name back when the right one is restored.
 void free_deleted_names(ClusterRecord& record, const std::vector<InstanceId>& deleted) {
-  for (const auto& [name, object] : std::exchange(record.objects, {})) {
+  const auto before = std::exchange(record.objects, {});
+  for (const auto& [name, object] : before) {
+    const std::string base{base_name(name)};
     const bool is_deleted = std::ranges::count(deleted, InstanceId{object.instance}) > 0;
-    record.objects[is_deleted ? std::string{base_name(name)} + '#' + std::to_string(object.instance)
-                              : name] = object;
+    const bool is_taken = base != name && (before.contains(base) || record.objects.contains(base));
+    record.objects[is_deleted || is_taken ? base + '#' + std::to_string(object.instance) : base] =
+        object;
   }
 }
 

@@ -4,6 +4,7 @@
 #include "apps/control/code/frozen_marker.h"
 #include "apps/control/repair/divergence_record.h"
 #include "apps/control/repair/recovery_steps.h"
+#include "apps/control/revision/erasure.h"
 #include "apps/control/revision/revision_file.h"
 #include "core/kernel/recovery/policy.h"
 
@@ -11,6 +12,9 @@ namespace parley {
 namespace {
 
 constexpr std::string_view kept_document_file = "revision.0";
+constexpr std::string_view kept_log_notice =
+    "A revision of another cluster has deleted this log. The node keeps it for `parley objects "
+    "salvage` while this file exists.\n";
 
 /// The file alone would start an empty instance in place of one that `parley apply` has created.
 Status check_needs_no_revision(const std::vector<FilePath>& directories) {
@@ -20,9 +24,11 @@ Status check_needs_no_revision(const std::vector<FilePath>& directories) {
   for (const FilePath& directory : directories) {
     const std::optional<ClusterRecord> record = read_intact_record(directory);
     if (!record || std::ranges::none_of(record->objects, was_applied)) continue;
-    return Error{ErrorCode::Io,
-                 (directory / "revision").string() +
-                     " is missing; start the node while a peer runs, or copy the file from one"};
+    return Error{
+        ErrorCode::Io,
+        (directory / "revision").string() +
+            " is missing. Keep the directory, and start the node while a peer runs, or copy "
+            "that file from a current node of the same cluster"};
   }
   return {};
 }
@@ -106,11 +112,24 @@ Status erase_deleted_logs(const FilePath& directory, ClusterRecord& record,
   const auto is_deleted = [&](const auto& each) {
     return std::ranges::count(record.deleted, InstanceId{each.second.instance}) > 0;
   };
-  for (const auto& each : record.objects) {
-    if (Status done = is_deleted(each) ? erase(each.second) : Status{}; !done) return done;
+  if (std::ranges::none_of(record.objects, is_deleted)) return {};
+  const Result<revision::SharedRevision> stored = latest_revision({directory});
+  if (!stored) return stored.error();
+  const revision::HistoryIds own = revision::read_history_ids(directory);
+  const auto before = record.objects;
+  for (const auto& each : before) {
+    const auto& [name, log] = each;
+    // The node's recorded ids will follow the revision, so only this file preserves the doubt.
+    const FilePath marker = directory / (name + ".kept");
+    if (!is_deleted(each) || !marker.is_missing()) continue;
+    const revision::Erasure verdict = judge_erasure(InstanceId{log.instance}, stored->get(), own);
+    if (verdict == revision::Erasure::Keep) continue;
+    const bool erases = verdict == revision::Erasure::Erase;
+    if (Status done = erases ? erase(log) : marker.replace(view_of(kept_log_notice)); !done)
+      return done;
+    if (erases) record.objects.erase(name);
   }
-  return std::erase_if(record.objects, is_deleted) == 0 ? Status{}
-                                                        : write_cluster_record(directory, record);
+  return record.objects == before ? Status{} : write_cluster_record(directory, record);
 }
 
 }  // namespace parley

@@ -34,7 +34,8 @@ Status begin_approved_rebuilds(const FilePath& directory, const Deployment& depl
 
 /// Removes the markers of deleted objects, whose names a new object may take.
 void forget_deleted_objects(const FilePath& directory, const ClusterRecord& record);
-/// Calls `erase` for each log that the revision has deleted, and then drops it from the record.
+/// Calls `erase` for each deleted log that judge_erasure releases, and then drops it from the
+/// record. The others stay recorded as NAME#NUMBER, by which `parley objects salvage` finds them.
 Status erase_deleted_logs(const FilePath& directory, ClusterRecord& record,
                           const std::function<Status(const ClusterRecord::Written&)>& erase);
 

@@ -80,6 +80,12 @@ Result<LogIndex> RepairableStore::last(InstanceId instance) {
   return last_of(*read);
 }
 
+void RepairableStore::abandon_log(InstanceId instance) {
+  const std::lock_guard lock{mutex_};
+  logs_.erase(instance);
+  awaited_.erase(instance);
+}
+
 Result<Recovered> RepairableStore::recover(InstanceId instance) {
   const std::lock_guard lock{mutex_};
   if (failed_) return *failed_;

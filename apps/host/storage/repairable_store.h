@@ -42,6 +42,9 @@ class RepairableStore final : public Store {
 
   /// The end of a log. It reads nothing if the log has been recovered.
   Result<LogIndex> last(InstanceId instance);
+  /// For a log whose instance has stopped for good. A repair then leaves it in the old files, and
+  /// waits for no snapshot of it.
+  void abandon_log(InstanceId instance);
   /// Returns the instances whose next snapshot the repair waits for.
   Result<std::vector<InstanceId>> begin_repair();
   /// Returns where the damaged files are now; nullopt while a snapshot is missing. An error ends

@@ -260,11 +260,16 @@ Result<std::map<InstanceId, Recovered>> Stores::add_instances(const Tables& runn
 }
 
 Status Stores::erase_deleted() {
-  return erase_deleted_logs(local_file(directory_), record_,
-                            [&](const ClusterRecord::Written& log) {
-                              const std::optional<std::size_t> place = place_named(log.store);
-                              return place ? erase_log(InstanceId{log.instance}, *place) : Status{};
-                            });
+  const auto erase = [&](const ClusterRecord::Written& log) {
+    const std::optional<std::size_t> place = place_named(log.store);
+    return place ? erase_log(InstanceId{log.instance}, *place) : Status{};
+  };
+  Status erased = erase_deleted_logs(local_file(directory_), record_, erase);
+  for (const auto& [name, log] : record_.objects) {
+    if (std::ranges::count(record_.deleted, InstanceId{log.instance}) == 0) continue;
+    for (RepairableStore* const store : repairable()) store->abandon_log(InstanceId{log.instance});
+  }
+  return erased;
 }
 
 Status Stores::erase_log(InstanceId instance, std::size_t place) {
@@ -293,7 +298,10 @@ Status Stores::remove_unused_stores() {
       std::ranges::any_of(tables_->mechanisms, &Mechanism::interactive))
     return {};
   for (const auto& [name, number] : std::map<std::string, std::string>{record_.stores}) {
-    if (place_named(name)) continue;  // Every store with a recorded log is open.
+    if (place_named(name)) continue;
+    // Every store with a recorded log is open, and only erase_deleted_logs drops such a record.
+    PARLEY_ASSERT(std::ranges::none_of(
+        record_.objects, [&store = name](const auto& log) { return log.second.store == store; }));
     record_.stores.erase(name);
     if (Status written = write_cluster_record(local_file(directory_), record_); !written)
       return written;

@@ -46,7 +46,8 @@ class Stores {
   /// beside `commit`, as may erase_deleted.
   Result<std::map<InstanceId, Recovered>> add_instances(const Tables& running,
                                                         std::shared_ptr<const Tables> next);
-  /// Erases the logs of Deployment::deleted. Precondition: the node has stopped those instances.
+  /// Erases the logs of Deployment::deleted that erase_deleted_logs releases. Precondition: the
+  /// node has stopped those instances.
   Status erase_deleted();
   /// What opening the stores found, for Boot.
   DataLoss loss() const { return loss_; }

@@ -70,23 +70,39 @@ void ChangeOperator::poll() {
   };
   if (!node_ || !is_trusted(*node_)) node_ = run_.draw_node(prng_, is_trusted);
   if (!node_) return;
+  if (latest.number == giving_up_.first && latest.is_abandonable() && !latest.is_cancelling)
+    return giving_up_.second ? request(true) : cancel();
   // A command that failed or was interrupted may still have been decided.
   const bool must_excuse = latest.step() != nullptr && !latest.excused.includes(known_down());
   if (latest.number > handled_ && !must_excuse) return await_change();
-  request();
+  request(false);
 }
 
-void ChangeOperator::request() {
+void ChangeOperator::cancel() {
+  is_requesting_ = true;
+  run_.narrate(*node_, "operator: apply --cancel");
+  run_.nodes.control(*node_).revisions()->reconciler().cancel([this](const Status& status) {
+    is_requesting_ = false;
+    node_.reset();
+    next_attempt_ = run_.world.now() + draw_up_to(prng_, 300ms);
+    if (!status) last_answer_ = status.error().message;
+  });
+}
+
+/// A request that `supersedes` has the same file with a corrected setting.
+void ChangeOperator::request(bool supersedes) {
   is_requesting_ = true;
   revision::ChangeRequest change = requests_.front().request;
+  change.changes_settings = supersedes;
   known_down().for_each([&](PrincipalId node) { change.without.push_back(run_.name(node)); });
   run_.narrate(
       *node_,
       "operator: apply " + change.content +
           (change.without.empty() ? "" : " --without " + run_.latest.names_of(known_down())));
   run_.nodes.control(*node_).revisions()->request(
-      planner_for(change), true, [this](const Result<revision::ChangePlan>& plan) {
+      planner_for(change), true, [this, supersedes](const Result<revision::ChangePlan>& plan) {
         is_requesting_ = false;
+        if (plan && supersedes) ++run_.notes["apply_superseded"];
         if (plan && plan->next.number > handled_) return;
         node_.reset();
         next_attempt_ = run_.world.now() + draw_up_to(prng_, 300ms);

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Plays the operator who runs `parley apply` for each file of a script, at random nodes, and
-// repeats it after a failure. As the runbook says, it starts new hosts before the change, and gives
-// the others the file afterwards. With Plan::has_operator it also upgrades the user's plugins. At
-// the end it renews every object that has lost a member to a damaged disk, and waits until all
-// nodes run the last revision and vote.
+// repeats it after a failure. It cancels or supersedes a change that a fault has blocked. As the
+// runbook says, it starts new hosts before the change, and gives the others the file afterwards.
+// With Plan::has_operator it also upgrades the user's plugins. At the end it renews every object
+// that has lost a member to a damaged disk, and waits until all nodes run the last revision and
+// vote.
 #pragma once
 
 #include <deque>
@@ -19,6 +20,8 @@ class ChangeOperator {
   explicit ChangeOperator(RunContext& run);
 
   void poll();
+  /// Keeps trying to cancel the change in progress, or to supersede it, while that is possible.
+  void give_up(bool supersedes) { giving_up_ = {run_.latest.number, supersedes}; }
   void on_crashed(PrincipalId node);
   bool has_work() const { return !requests_.empty(); }
   /// What keeps the cluster from being complete and healthy; empty if nothing does.
@@ -36,7 +39,8 @@ class ChangeOperator {
   void give_file(PrincipalId node, std::size_t document);
   PrincipalSet known_down() const;
   void complete();
-  void request();
+  void request(bool supersedes);
+  void cancel();
   void await_change();
   void renew_damaged();
   std::string problem_of(PrincipalId node) const;
@@ -48,6 +52,7 @@ class ChangeOperator {
   std::optional<PrincipalId> node_;  ///< Where the command runs.
   bool is_requesting_ = false;
   std::uint64_t handled_ = 0;  ///< The number of the last revision that has completed or failed.
+  std::pair<std::uint64_t, bool> giving_up_{};  ///< The revision, and whether to supersede it.
   PrincipalSet removed_;
   std::string last_answer_;
 };

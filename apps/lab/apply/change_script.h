@@ -18,6 +18,7 @@ struct ChangeFiles {
   std::vector<std::string> deletes{};  ///< These two are given to the first apply.
   std::vector<std::string> renews{};
   HandoverMutation mutation = HandoverMutation::None;
+  bool releases_unauthorized = false;  ///< A seeded bug: no mover waits for the registry.
 };
 
 class ChangeScript {

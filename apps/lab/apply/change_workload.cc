@@ -3,6 +3,7 @@
 #include "apps/lab/apply/repeated_calls.h"
 #include "apps/lab/apply/step_faults.h"
 #include "apps/lab/run/workloads.h"
+#include "apps/service/handovers.h"
 
 namespace parley {
 namespace {
@@ -21,7 +22,9 @@ class ChangeWorkload final : public Workload {
 
   void begin() override { poll(); }
   bool disturbs() const override { return operator_.has_work() || !faults_.is_idle(); }
-  bool is_done() const override { return operator_.unfinished().empty(); }
+  bool is_done() const override {
+    return operator_.unfinished().empty() && handovers_.is_at_rest();
+  }
   std::string unfinished() const override {
     return is_done() ? "" : operator_.unfinished() + " (" + handovers_.stages() + ')';
   }
@@ -68,6 +71,7 @@ class ChangeWorkload final : public Workload {
   void poll() {
     constexpr std::uint64_t polls_per_repeated_call = 6;
     run_.hosts.schedule(25ms, [this] { poll(); });
+    if (run_.simulator.options().changes->releases_unauthorized) allow_all_releases();
     faults_.poll();
     operator_.poll();
     run_.is_applying = operator_.has_work();
@@ -76,13 +80,20 @@ class ChangeWorkload final : public Workload {
     run_.violate(repeated_.violation());
   }
 
+  void allow_all_releases() {
+    for (const PrincipalId node : run_.nodes.running()) {
+      for (const ObjectEntry& object : run_.nodes.tables_of(node).deployment.objects)
+        run_.hosts.service(node).handovers().allow_release(object.instance);
+    }
+  }
+
   RunContext& run_;
   Prng prng_{run_.seed ^ 0x6368676E};
   /// Redis clients that are alone may fill the store.
   bool repeats_calls_ = run_.plan.redis_workload() == nullptr || run_.plan.workloads.size() > 1;
   changes::HandoverWatch handovers_;
   changes::ChangeOperator operator_{run_};
-  changes::StepFaults faults_{run_, handovers_};
+  changes::StepFaults faults_{run_, handovers_, operator_};
   changes::RepeatedCalls repeated_{run_, run_.seed};
 };
 

@@ -20,10 +20,26 @@ void HandoverWatch::add(const Tables& tables) {
 
 std::optional<Violation> HandoverWatch::on_stored(const revision::Revision& revision) {
   const Bytes encoded = encode_revision(revision);
-  if (revisions_.try_emplace(revision.version, encoded).first->second == encoded)
+  if (revisions_.try_emplace(revision.version, encoded).first->second != encoded) {
+    return Violation{"one_revision", "expected all nodes to store the same version " +
+                                         std::to_string(revision.version) + ", found two"};
+  }
+  deleted_.insert(revision.deleted.begin(), revision.deleted.end());
+  if (!revision.safeguards) return std::nullopt;
+  for (const auto& [source, successor] : revision.safeguards->cancelled) {
+    abandoned_.insert(successor);
+    if (auto violation = check_release(instances_.at(source))) return violation;
+  }
+  return std::nullopt;
+}
+
+std::optional<Violation> HandoverWatch::check_release(const Instance& source) const {
+  const HandoverStatus& status = source.state().status();
+  if (status.stage != HandoverStage::Moved || !abandoned_.contains(status.successor))
     return std::nullopt;
-  return Violation{"one_revision", "expected all nodes to store the same version " +
-                                       std::to_string(revision.version) + ", found two"};
+  return Violation{"cancel_is_final", source.label() + ": expected no release to instance " +
+                                          std::to_string(status.successor.value) +
+                                          ", which the registry has cancelled, found one"};
 }
 
 std::optional<Violation> HandoverWatch::on_decide(const NodeOutput::Decided& decided) {
@@ -43,6 +59,7 @@ std::optional<Violation> HandoverWatch::on_applied(Instance& instance) {
   const HandoverStage before = std::exchange(instance.stage, status.stage);
   if (before == status.stage) return std::nullopt;
   ++stage_changes_;
+  if (auto violation = check_release(instance)) return violation;
   if (status.stage != HandoverStage::Serving && cancelled_.contains(status.successor)) {
     return Violation{"cancel_is_final", instance.label() +
                                             ": expected no handover to the cancelled instance " +
@@ -103,7 +120,16 @@ std::optional<Violation> HandoverWatch::on_erased(InstanceId instance, const Tab
 }
 
 bool HandoverWatch::is_over(InstanceId successor) const {
-  return cancelled_.contains(successor) || instances_.at(successor).state().status().was_opened();
+  return cancelled_.contains(successor) || abandoned_.contains(successor) ||
+         instances_.at(successor).state().status().was_opened();
+}
+
+bool HandoverWatch::is_at_rest() const {
+  return std::ranges::none_of(instances_, [&](const auto& each) {
+    const HandoverStatus& status = each.second.state().status();
+    return !deleted_.contains(each.first) && status.stage != HandoverStage::Serving &&
+           abandoned_.contains(status.successor);
+  });
 }
 
 std::string HandoverWatch::stages() const {

@@ -25,6 +25,8 @@ class HandoverWatch {
 
   /// Whether the successor has been opened or cancelled.
   bool is_over(InstanceId successor) const;
+  /// Whether no source keeps a tail or a seal for a successor that the registry has cancelled.
+  bool is_at_rest() const;
   /// The stage of each instance, for a message.
   std::string stages() const;
   std::vector<CheckTally> tallies() const;
@@ -43,10 +45,13 @@ class HandoverWatch {
   };
 
   std::optional<Violation> on_applied(Instance& instance);
+  std::optional<Violation> check_release(const Instance& source) const;
   std::optional<Violation> compare(const Instance& source, const Instance& successor);
 
   std::map<InstanceId, Instance> instances_;
-  std::set<InstanceId> cancelled_;
+  std::set<InstanceId> cancelled_;  ///< Successors, by their sources,
+  std::set<InstanceId> abandoned_;  ///< and by the registry alone.
+  std::set<InstanceId> deleted_;
   std::map<std::uint64_t, Bytes> revisions_;  ///< By version.
   std::uint64_t erasures_ = 0;
   std::uint64_t stage_changes_ = 0;

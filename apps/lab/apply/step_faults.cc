@@ -13,6 +13,7 @@ constexpr auto aimed_steps = std::to_array<std::string_view>(
     {"begin", "read_base", "install", "trim", "read_tail", "replay", "seal", "release", "open",
      "adopt", "change", "retire", "finish"});
 constexpr std::size_t mover_steps_count = 9;
+constexpr std::size_t copying_steps_count = 6;
 /// About one round trip, so that a fault may come before or after the commit of its step.
 constexpr Duration aim_spread = 15ms;
 /// The low half of the id of a late call. No host or client waits for its answer.
@@ -39,7 +40,8 @@ std::string crash_note(std::string_view step) {
 
 }  // namespace
 
-StepFaults::StepFaults(RunContext& run, const HandoverWatch& watch) : run_(run), watch_(watch) {
+StepFaults::StepFaults(RunContext& run, const HandoverWatch& watch, ChangeOperator& change_operator)
+    : run_(run), watch_(watch), operator_(change_operator) {
   // All draws are made whatever the plan is, so that leaving out one fault changes no other.
   const auto arm = [&](bool is_wanted, std::size_t steps, Action action) {
     const std::string_view step = aimed_steps.at(prng_.below(steps));
@@ -64,6 +66,11 @@ StepFaults::StepFaults(RunContext& run, const HandoverWatch& watch) : run_(run),
       &StepFaults::cancel);
   if (prng_.below(3) == 0 && run.plan.has_operator)
     armed_.emplace_back("change", &StepFaults::cancel_change);
+  if (run.seed % 5 == 0 && run.plan.has(FaultClass::CrashRestart) && run.faulty.empty() &&
+      !abandons_mover_) {
+    armed_.emplace_back(aimed_steps.at(run.seed / 5 % copying_steps_count),
+                        &StepFaults::break_instance);
+  }
 }
 
 std::vector<std::string> StepFaults::declared_notes() {
@@ -180,7 +187,38 @@ void StepFaults::damage_some_disk(const Moment& /*moment*/) {
   restart_later(*node);
 }
 
+/// Suspends the source or the successor on all of its nodes, which stay voters of the registry.
+void StepFaults::break_instance(const Moment& moment) {
+  const revision::InstanceRecord* const successor = run_.latest.instance(moment.successor);
+  if (successor == nullptr || !run_.latest.withholds_release()) return;
+  const InstanceId victim = prng_.below(3) == 0 ? successor->id : successor->predecessor;
+  const PrincipalSet hosts = run_.current->instance(victim)->hosts;
+  if (!crashable_.includes(hosts)) return;
+  for (const PrincipalId node : run_.nodes.running()) {
+    if (!hosts.contains(node) || run_.nodes.tables_of(node).instance(victim) == nullptr) continue;
+    run_.narrate(node, "fault: instance " + std::to_string(victim.value) + " is suspended");
+    run_.world.submit(node, victim, RequestId{++late_calls_ << 32 | late_request}, port_suspend,
+                      SharedBytes{view_of("a simulated fault")});
+  }
+  broken_ = {victim, successor->id};
+  operator_.give_up(prng_.below(2) == 0);
+}
+
+/// A restart mends the instance, but only after the registry has decided without it.
+void StepFaults::mend_instance() {
+  const revision::Revision& latest = run_.latest;
+  if (latest.withholds_release() && latest.step()->instance == broken_->second) return;
+  if (latest.instance(broken_->second) == nullptr) ++run_.notes["apply_abandoned_broken"];
+  for (const PrincipalId node : run_.nodes.running()) {
+    if (run_.world.kernel(node)->suspension(broken_->first) == nullptr) continue;
+    run_.nodes.kill(node);
+    restart_later(node);
+  }
+  broken_.reset();
+}
+
 void StepFaults::poll() {
+  if (broken_) mend_instance();
   // A node that waits after a torn append or a loss may need every other member.
   const bool needs_all =
       run_.world.now() > abandoned_at_ + 10s && !run_.storage.not_voting(run_.faulty).empty();

@@ -13,13 +13,13 @@
 #include "apps/parley/objects/state_file.h"
 #include "apps/parley/stores/node_directory.h"
 #include "apps/parley/stores/salvaged_state.h"
+#include "apps/parley/stores/stored_copy.h"
 #include "apps/service/capabilities.h"
 #include "apps/service/handover/handover_object.h"
 #include "apps/service/object_status.h"
 #include "apps/service/partitions/session_partitions.h"
 #include "apps/service/transfer/export_parts.h"
 #include "apps/text/quantity.h"
-#include "apps/text/suggestion.h"
 #include "core/api/recovered_records.h"
 #include "core/kernel/log_entry.h"
 
@@ -44,11 +44,11 @@ struct StoreCopy {
 };
 
 /// A backend that streams its recovery is expected to keep a LogReplica, which salvage_log checks.
-Status check_backend(const Tables& tables, std::size_t number, bool has_registers,
+Status check_backend(const Tables& tables, const StoredCopy& copy, bool has_registers,
                      bool committed_only) {
-  const ObjectEntry& object = tables.deployment.objects[number];
+  const ObjectEntry& object = copy.object;
   const std::string backend = backend_name_of(object);
-  const auto* const sessions = dynamic_cast<const SessionObject*>(tables.objects[number].get());
+  const auto* const sessions = dynamic_cast<const SessionObject*>(copy.initial.get());
   const auto refusal = [&](const std::string& why) {
     return Error{
         ErrorCode::Configuration,
@@ -135,20 +135,24 @@ void print_limits(std::FILE* to, const StoreReport& report) {
 }
 
 Result<SalvagedState> salvage_state(const SalvageRequest& request, const Tables& tables,
-                                    std::size_t number, StoreReport& report) {
-  const ObjectEntry& object = tables.deployment.objects[number];
+                                    const StoredCopy& source, StoreReport& report) {
+  const ObjectEntry& object = source.object;
   const InstanceId instance = object.instance;
   const std::unique_ptr<Machine> machine =
-      Capabilities{tables, object}.declares(PARLEY_GUARANTEE_PARTITIONS)
+      !source.is_former && Capabilities{tables, object}.declares(PARLEY_GUARANTEE_PARTITIONS)
           ? tables.instance(object.instance)->create(object.membership.order.front(), nullptr)
           : nullptr;
   const auto* const registers = dynamic_cast<const PartitionedBackend*>(backend_in(machine.get()));
   const bool has_registers = registers != nullptr;
-  if (Status known = check_backend(tables, number, has_registers, request.committed_only); !known)
-    return known.error();
+  // The backend of a former instance is not loaded, so only salvage_log checks its records.
+  const Status known = source.is_former
+                           ? Status{}
+                           : check_backend(tables, source, has_registers, request.committed_only);
+  if (!known) return known.error();
   const Result<NodeDirectory> directory = NodeDirectory::open(request.directory);
   if (!directory) return directory.error();
-  if (Status same = check_record(*directory, object, instance); !same) return same.error();
+  if (Status same = source.is_former ? Status{} : check_record(*directory, object, instance); !same)
+    return same.error();
   const fs::path store =
       directory->store() ? directory->path() : directory->path() / object.store.name;
   std::error_code failure;
@@ -180,7 +184,7 @@ Result<SalvagedState> salvage_state(const SalvageRequest& request, const Tables&
   if (!RecoveredRecords{log}.next() && log.snapshot_chunks.empty()) {
     return Error{ErrorCode::BadSource, store.string() + ": no data of " + object.name + " is left"};
   }
-  const Object& initial = *tables.objects[number];
+  const Object& initial = *source.initial;
   return has_registers ? salvage_registers(log, initial, *registers)
                        : salvage_log(log, initial, request.committed_only);
 }
@@ -196,18 +200,23 @@ std::string node_directory_of(const fs::path& path) {
 }
 
 /// Around a handover, the instance with the object's name may not hold its latest state.
-Status check_handover(const Deployment& deployment, const ObjectEntry& object,
+Status check_handover(const Deployment& deployment, const StoredCopy& copy,
                       SalvagedState& salvaged) {
+  const ObjectEntry& object = copy.object;
   const HandoverStage stage = handover_stage(*salvaged.state);
   std::string other = "the directory of another node";
   for (const ObjectEntry& each : deployment.objects) {
-    if (&each != &object && each.object_id() == object.object_id()) other = "'" + each.name + "'";
+    if (each.instance != object.instance && each.object_id() == object.object_id())
+      other = "'" + each.name + "'";
   }
   if (stage == HandoverStage::Receiving || stage == HandoverStage::Rejected) {
     return Error{ErrorCode::BadSource,
                  "this copy of " + object.name + " was still being handed over; salvage " + other};
   }
-  if (stage != HandoverStage::Serving) {
+  if (copy.is_former) {
+    salvaged.notes.push_back("This is a former copy. It lacks all writes that " + other +
+                             " has taken since.");
+  } else if (stage != HandoverStage::Serving) {
     salvaged.notes.push_back("A handover was in progress. For any later writes, salvage " + other +
                              '.');
   }
@@ -224,37 +233,30 @@ int salvage_object(const SalvageRequest& request) {
   const Result<std::shared_ptr<const Tables>> tables = std::get<OpenedDeployment>(opening).tables();
   if (!tables) return fail(tables.error());
   const Deployment& deployment = (*tables)->deployment;
-  std::vector<std::string> names;
-  names.reserve(deployment.objects.size());
-  for (const ObjectEntry& each : deployment.objects) names.push_back(each.name);
-  const auto named = std::find(names.begin(), names.end(), request.object.object);
-  if (named == names.end()) {
-    return fail(exit_code::configuration, "expected an object of the deployment, " + listed(names) +
-                                              ", found '" + request.object.object + "'");
-  }
-  const auto number = static_cast<std::size_t>(named - names.begin());
+  const Result<StoredCopy> copy =
+      find_stored_copy(**tables, request.object.object, node_directory_of(request.directory));
+  if (!copy) return fail(copy.error());
+  const ObjectEntry& object = copy->object;
   StoreReport report;
-  Result<SalvagedState> salvaged = salvage_state(request, **tables, number, report);
+  Result<SalvagedState> salvaged = salvage_state(request, **tables, *copy, report);
   if (!salvaged) {
     Error error = salvaged.error();
     if (!report.detail.empty()) error.message += "\n" + report.detail;
     return fail(error);
   }
-  if (const Status whole = check_handover(deployment, deployment.objects[number], *salvaged);
-      !whole)
+  if (const Status whole = check_handover(deployment, *copy, *salvaged); !whole)
     return fail(whole.error());
   ExportParts parts{dynamic_cast<const SessionObject&>(*salvaged->state)};
   while (parts.measure_part()) {
   }
   ExportOutput out{request.file};
   Status written = write_state_file(
-      {deployment.objects[number].object.name, std::string{base_name(*named)}, deployment.name,
-       parts.size()},
+      {object.object.name, std::string{base_name(object.name)}, deployment.name, parts.size()},
       [&] { return parts.next(); }, out);
   if (written) written = out.commit();
   if (!written) return fail(written.error());
   std::FILE* const to = report_stream_for(request.file);
-  fmt::print(to, "{}: object {} salvaged from {}, {}\n", request.file.string(), *named,
+  fmt::print(to, "{}: object {} salvaged from {}, {}\n", request.file.string(), object.name,
              request.directory.string(), quantity(parts.size(), "byte"));
   for (const std::string& note : salvaged->notes) fmt::print(to, "{}\n", note);
   print_limits(to, report);

@@ -47,7 +47,9 @@ HandoverProgress Mover::progress() const {
   HandoverPhase phase = copy.has_base ? HandoverPhase::CatchingUp : HandoverPhase::Copying;
   if (!is_begun() && copy.part == 0) phase = HandoverPhase::Waiting;
   if (is_at(HandoverStage::Sealed)) phase = HandoverPhase::Sealed;
-  return {phase, copy.state_bytes, is_begun() ? source_->state_bytes : 0};
+  const char* delay = successor_failed_ ? "the new copy does not answer" : "";
+  if (source_failed_) delay = "the current copy does not answer";
+  return {phase, copy.state_bytes, is_begun() ? source_->state_bytes : 0, delay, awaits_release()};
 }
 
 Mover::Request Mover::request(bool is_for_source, HandoverMethod method) {
@@ -102,8 +104,10 @@ std::optional<Mover::Request> Mover::give_up(Duration now) {
   Duration patience = spec_.options.patience;
   if (is_sealed && spec_.changes_code && spec_.calls_successor) patience /= 6;
   // A node that cannot see the successor still protects its clients if all movers are down.
-  const bool is_stalled =
+  const bool is_blocked =
       spec_.calls_successor ? successor_failed_ && (may_begin_ || is_begun()) : is_sealed;
+  // Clients do not wait long for a registry that has lost its majority either.
+  const bool is_stalled = is_blocked || (is_sealed && awaits_release());
   if (is_stalled && idle >= patience) cancels_ = cancels_.value_or(CancelReason::Stalled);
   if (cancels_)
     return request(true,
@@ -144,6 +148,7 @@ Mover::Request Mover::copy_tail() {
   const bool is_sealed = is_at(HandoverStage::Sealed);
   if (is_sealed && (offset == source_->tail_end ||
                     options.mutation == HandoverMutation::ReleasesBeforeLastReplay)) {
+    if (!may_release_) return request(true, {HandoverStep::Inspect});
     if (options.mutation == HandoverMutation::OpensBeforeRelease)
       return request(false, {HandoverStep::Open});
     return request(true, {.step = HandoverStep::Release, .offset = source_->tail_end});
@@ -153,7 +158,7 @@ Mover::Request Mover::copy_tail() {
   if (successor_failed_) return request(false, {HandoverStep::Inspect});
   if (!is_sealed && (source_->has_base || offset > source_->tail_begin + 8 * options.piece_size))
     return request(true, {.step = HandoverStep::Trim, .offset = offset});
-  const bool seals = !is_sealed && complete_reads_ >= complete_reads_before_seal;
+  const bool seals = may_release_ && !is_sealed && complete_reads_ >= complete_reads_before_seal;
   return request(true, {.step = seals ? HandoverStep::Seal : HandoverStep::ReadTail,
                         .offset = offset,
                         .size = options.piece_size});
@@ -175,7 +180,7 @@ void Mover::take_data(const HandoverResult& result) {
 }
 
 Duration Mover::on_result(const std::optional<HandoverResult>& result, Duration now) {
-  if (!asked_source_) successor_failed_ = !result;
+  (asked_source_ ? source_failed_ : successor_failed_) = !result;
   if (!result || !result->is_accepted) refreshes_ = 2;
   if (!result)
     return is_working_ || is_released_ ? mover_retry_pause : spec_.options.watch_interval;
@@ -197,7 +202,12 @@ Duration Mover::on_result(const std::optional<HandoverResult>& result, Duration 
   }
   take_data(*result);
   if (is_released_) return {};
+  if (successor_ && successor_->has_base) {
+    has_caught_up_ |= is_at(HandoverStage::Sealed) ? successor_->tail_end == source_->tail_end
+                                                   : complete_reads_ >= complete_reads_before_seal;
+  }
   if (!is_working_) return spec_.options.watch_interval / 2;
+  if (awaits_release() && asked_source_ && tail_.empty()) return mover_retry_pause;
   // The copy leaves time for clients, unless they wait for it.
   const bool yields = asked_ == HandoverStep::Install && !is_at(HandoverStage::Sealed);
   return yields ? std::min((now - asked_at_) / 2, copy_pause_max) : Duration{};

@@ -27,7 +27,8 @@ struct HandoverProgress {
   HandoverPhase phase = HandoverPhase::Waiting;
   std::uint64_t copied_bytes = 0;
   std::uint64_t total_bytes = 0;  ///< 0: the object does not report its memory.
-  std::string reason{};           ///< Of a cancellation.
+  std::string reason{};           ///< Of a cancellation, or of a delay.
+  bool awaits_release = false;    ///< The successor has caught up, and may not take over yet.
 
   bool is_over() const { return phase >= HandoverPhase::Opened; }
 };
@@ -56,6 +57,8 @@ class Mover {
 
   /// Without this, the mover only finishes a handover that another has begun.
   void allow_begin(Duration now);
+  /// Without this, the mover never releases the source, and seals it only to change its code.
+  void allow_release() { may_release_ = true; }
   void cancel() { cancels_ = cancels_.value_or(CancelReason::Requested); }
   /// Takes a committed status from elsewhere. It may be old, so only final facts count.
   void learn(bool is_of_source, const HandoverStatus& status);
@@ -74,6 +77,7 @@ class Mover {
     return source_ && source_->successor == spec_.successor && source_->stage == stage;
   }
   bool is_begun() const { return is_at(HandoverStage::Copying) || is_at(HandoverStage::Sealed); }
+  bool awaits_release() const { return has_caught_up_ && !may_release_; }
   bool should_work(Duration now) const;
   std::optional<Request> watch();
   std::optional<Request> give_up(Duration now);
@@ -92,9 +96,12 @@ class Mover {
   std::optional<CancelReason> cancelled_;
 
   bool may_begin_ = false;
+  bool may_release_ = false;
+  bool has_caught_up_ = false;  ///< The successor once lacked at most one round trip's writes.
   std::optional<CancelReason> cancels_;
   bool is_working_ = false;
   std::uint32_t refreshes_ = 0;  ///< How many statuses to read before the next step.
+  bool source_failed_ = false;
   bool successor_failed_ = false;
   Duration sealed_patience_;
   Duration progressed_at_;

@@ -84,6 +84,33 @@ TEST(ApplySimulationTest, AChangeThatWasCancelledAtAnyStepCanBeRepeated) {
   }
 }
 
+TEST(ApplySimulationTest, AHandoverWithABrokenInstanceIsCancelledOrSuperseded) {
+  const SimulatedDeployment lab = changing({"multi_paxos", "multi_paxos"});
+  CampaignReport report;
+  for (std::uint64_t seed = 5; seed <= 100; seed += 5)  // These seeds break an instance.
+    report.add(lab.simulator->run(aimed({FaultClass::CrashRestart}), seed));
+  for (const RunReport& run : report.violations)
+    ADD_FAILURE() << "seed " << run.seed << ": " << run.violation->message;
+  EXPECT_GT(report.notes["apply_superseded"], 0U);
+  EXPECT_GT(report.notes["apply_abandoned_broken"], report.notes["apply_superseded"]);
+}
+
+TEST(ApplySimulationTest, AReleaseWithoutAuthorizationIsFound) {
+  const SimulatedDeployment correct = changing({"multi_paxos", "multi_paxos"});
+  SimulateOptions options = correct.simulator->options();
+  auto files = std::make_shared<changes::ChangeFiles>(*options.changes);
+  files->releases_unauthorized = true;
+  options.changes = files;
+  const SimulatedDeployment mutant{files->first, {}, options};
+  const Plan plan = aimed({FaultClass::Duplicate});
+  std::optional<Violation> found;
+  std::uint64_t seed = 0;
+  while (seed < 200 && !found) found = mutant.simulator->run(plan, ++seed).violation;
+  ASSERT_TRUE(found);
+  EXPECT_EQ(found->invariant, "cancel_is_final") << found->message;
+  EXPECT_FALSE(correct.simulator->run(plan, seed).violation);
+}
+
 TEST(ApplySimulationTest, NodesKeepTheirOwnPathsAndSettings) {
   const CampaignReport report = run_seeds({"multi_paxos", "../byzantine/pbft"}, aimed({}), 1);
   EXPECT_EQ(evaluations(report, "opened_equals_sealed"), 1U);

@@ -69,13 +69,14 @@ struct Handover {
   Duration now{};
   std::vector<Mover::Request> sent{};
 
-  Mover mover(std::uint32_t rank = 0) const {
+  Mover mover(std::uint32_t rank = 0, bool may_release = true) const {
     Mover made{{.successor = successor_id,
                 .rank = rank,
                 .changes_code = changes_code,
                 .options = {.part_size = 100, .piece_size = 300}},
                now};
     made.allow_begin(now);
+    if (may_release) made.allow_release();
     return made;
   }
   Bytes deliver(const Mover::Request& request) {
@@ -166,6 +167,22 @@ TEST(HandoverTest, ASilentSuccessorDoesNotKeepTheSourceSealed) {
   ASSERT_TRUE(run.reaches(mover, HandoverPhase::Cancelled));
   EXPECT_EQ(run.source.leader.status().reason, CancelReason::Stalled);
   EXPECT_FALSE(run.source.accepts(HandoverStep::Begin));
+}
+
+TEST(HandoverTest, AMoverReleasesNothingWithoutAuthorization) {
+  for (const bool changes_code : {false, true}) {
+    Handover run{.changes_code = changes_code};
+    run.source.write(1, {"INCR", "n"});
+    Mover mover = run.mover(0, false);
+    while (run.now < 5s) run.step(mover);
+    EXPECT_TRUE(mover.progress().awaits_release);
+    EXPECT_EQ(run.source.stage(), changes_code ? HandoverStage::Sealed : HandoverStage::Copying);
+    // Clients wait at a sealed source, so that handover is cancelled.
+    while (run.now < 20s && !mover.progress().is_over()) run.step(mover);
+    mover.allow_release();
+    EXPECT_TRUE(
+        run.reaches(mover, changes_code ? HandoverPhase::Cancelled : HandoverPhase::Opened));
+  }
 }
 
 TEST(HandoverTest, NewCodeTakesOverOnlyIfItAcceptsTheSnapshot) {

@@ -7,6 +7,8 @@
 #include <set>
 
 #include "apps/control/revision/abstention.h"
+#include "apps/control/revision/running_change.h"
+#include "apps/control/revision/stall_watch.h"
 
 namespace parley::revision::registry_test {
 
@@ -179,6 +181,62 @@ TEST(RegistryTest, EveryDamagedOrTruncatedStateIsRejected) {
     EXPECT_FALSE(decode_registry_state(damaged)) << at;
     EXPECT_FALSE(decode_registry_state(ByteView{stored}.first(at))) << at;
   }
+}
+
+constexpr InstanceId source{1};
+constexpr InstanceId successor{2};
+
+/// It is at the handover of an object that moves to memory.
+Revision moving() {
+  Revision revision = decode_revision(proposal(1, 1)).value();
+  revision.instances = {{"kv", source},
+                        {"kv", successor, InstanceStage::Incoming, 0, source, source}};
+  revision.steps = {{StepKind::Handover, "h", successor}, {StepKind::Retire, "r", source}};
+  revision.histories = {{source, 7}};
+  revision.safeguards = {.withheld = {successor}, .kept = {{source, "kv"}}};
+  return revision;
+}
+
+// Goal: these bytes are stored, so they never change.
+TEST(RevisionTest, Format12AppendsTheSafeguardsOnlyIfAllNodesCanReadThem) {
+  Revision older = moving();
+  older.histories.reset();
+  Bytes bytes = encode_revision(older);
+  EXPECT_FALSE(decode_revision(bytes).value().is_abandonable()) << "a mover of 0.3.0 does not wait";
+  for (const int byte : {1, 1, 7, 1, 2, 0, 1, 1, 2, 107, 118})
+    bytes.push_back(static_cast<std::uint8_t>(byte));
+  EXPECT_EQ(encode_revision(moving()), bytes);
+  EXPECT_TRUE(decode_revision(bytes).value().is_abandonable());
+}
+
+TEST(RevisionTest, OnlyAStuckChangeBeforeItsReleaseIsSuperseded) {
+  const auto as_is = [](const Revision& from) { return Result<ChangePlan>{ChangePlan{from}}; };
+  const auto refuse = [](const Revision&) {
+    return Result<ChangePlan>{Error{ErrorCode::Configuration, "refused"}};
+  };
+  const Revision released = after_authorization(moving());
+  for (const Result<ChangePlan>& plan :
+       {supersede_change(moving(), false, as_is), supersede_change(moving(), true, refuse),
+        supersede_change(released, true, as_is),
+        supersede_change(after_step(released), true, as_is)}) {
+    ASSERT_FALSE(plan);
+    EXPECT_EQ(plan.error().code, ErrorCode::Unavailable);
+  }
+  const Revision abandoned = supersede_change(moving(), true, as_is).value().next;
+  EXPECT_EQ(abandoned.deleted, std::vector{successor});
+  EXPECT_EQ(abandoned.safeguards.value().cancelled.at(source), successor);
+  EXPECT_TRUE(abandoned.safeguards.value().kept.empty());
+}
+
+TEST(StallWatchTest, OnlyANewDetailIsProgress) {
+  StallWatch watch;
+  watch.observe(moving(), "copying, 1 MiB copied", 0s);
+  watch.observe(moving(), "copying, 2 MiB copied", 10s);
+  watch.observe(moving(), "copying, 1 MiB copied", 14s);
+  EXPECT_FALSE(watch.is_stuck(true, 14s));
+  EXPECT_TRUE(watch.is_stuck(true, 15s));
+  EXPECT_FALSE(watch.is_stuck(false, 24s));
+  EXPECT_TRUE(watch.is_stuck(false, 25s));
 }
 
 TEST(AbstentionTest, AVoterThatMayHaveForgottenWaitsForAnIntactMajorityOrForAll) {

@@ -5,6 +5,10 @@
 
 #include <fstream>
 
+#include "apps/control/revision/cluster_identity.h"
+#include "apps/control/revision/revision_file.h"
+#include "apps/control/start/node_start.h"
+#include "apps/host/storage/local_files.h"
 #include "tests/unit/host/node/host_fixture.h"
 
 namespace parley {
@@ -144,6 +148,46 @@ TEST_F(ClaimTest, OnlyADeletedObjectGivesUpItsName) {
   EXPECT_EQ(code_of(next), refused);
   next.deleted = {InstanceId{2}};
   EXPECT_EQ(claim_directory(directory_.path(), next).value().objects.at("b#2").instance, 2);
+}
+
+TEST_F(ClaimTest, ALogIsErasedOnlyOnTheEvidenceOfTheNodesOwnRevision) {
+  using namespace revision;
+  const InstanceId log{2};
+  const FilePath directory = local_file(directory_.path());
+  ASSERT_TRUE(write_history_ids(directory, {{log, 7}}));
+  ClusterRecord claimed = record();
+  ASSERT_EQ(code_of(claimed), -1);
+  claimed.objects.erase("b");
+  claimed.deleted = {log};
+  const auto erases = [&](const Revision& stored) {
+    EXPECT_TRUE(write_revision_file(directory, {encode_revision(stored)}));
+    ClusterRecord current = claim_directory(directory_.path(), claimed).value();
+    bool has_erased = false;
+    EXPECT_TRUE(erase_deleted_logs(directory, current, [&](const ClusterRecord::Written& each) {
+      has_erased = each.instance == log.value;
+      return Status{};
+    }));
+    EXPECT_NE(read_intact_record(directory).value().objects.contains("b#2"), has_erased);
+    return has_erased;
+  };
+  const Revision evidence{.version = 1,
+                          .documents = {Document{}},
+                          .nodes = {NodeRecord{"r1"}},
+                          .deleted = {log},
+                          .voters = {PrincipalId{0}},
+                          .histories = HistoryIds{{log, 7}}};
+  std::vector<Revision> doubtful(5, evidence);
+  doubtful[0].deleted.clear();
+  doubtful[1].histories.reset();
+  doubtful[2].safeguards = {.kept = {{log, "b"}}};
+  doubtful[3].instances = {
+      {.id = InstanceId{3}, .stage = InstanceStage::Incoming, .predecessor = log}};
+  doubtful[4].histories = {{log, 8}};
+  for (std::size_t i = 0; i < doubtful.size(); ++i) EXPECT_FALSE(erases(doubtful[i])) << i;
+  EXPECT_FALSE(erases(evidence)) << "the doubt about another cluster's revision lasts";
+  ASSERT_EQ(code_of(record()), -1) << "the log is usable again without that revision";
+  (directory / "b#2.kept").discard();
+  EXPECT_TRUE(erases(evidence));
 }
 
 // Goal: stores keep objects by number, so that none must ever be read as another's.

@@ -1,0 +1,67 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/control/revision/running_change.h"
+
+#include <algorithm>
+
+namespace parley::revision {
+
+Status excuse(Revision& revision, const std::vector<std::string>& names) {
+  for (const std::string& name : names) {
+    if (const std::optional<PrincipalId> node = revision.node(name)) {
+      revision.excused.insert(*node);
+    } else if (std::ranges::count(revision.nodes, name, &NodeRecord::name) == 0) {
+      return Error{ErrorCode::Configuration, "--without: expected one of " +
+                                                 revision.names_of(revision.present()) +
+                                                 ", found '" + name + "'"};
+    }
+  }
+  return {};
+}
+
+bool repeats_change(const Revision& current, const ChangeRequest& request,
+                    const Document& document) {
+  const auto is_handed_over = [&](const std::string& name) {
+    return std::ranges::any_of(current.steps, [&](const PlanStep& step) {
+      const InstanceRecord* record = current.instance(step.instance);
+      return step.kind == StepKind::Handover && record != nullptr && record->name == name;
+    });
+  };
+  const Document& applied = current.documents.back();
+  return applied.content == document.content && applied.plugins == document.plugins &&
+         applied.members == document.members && !request.changes_settings &&
+         std::ranges::all_of(request.renews, is_handed_over);
+}
+
+Result<ChangePlan> resume_change(const Revision& current, const ChangeRequest& request) {
+  ChangePlan plan{current};
+  if (Status known = excuse(plan.next, request.without); !known) return known.error();
+  plan.is_new = plan.next.excused != current.excused;
+  if (plan.is_new) ++plan.next.version;
+  return plan;
+}
+
+Result<ChangePlan> supersede_change(
+    const Revision& current, bool is_stuck,
+    const std::function<Result<ChangePlan>(const Revision& abandoned)>& plan_from) {
+  const std::string name = "revision " + std::to_string(current.number);
+  // Scripts take this error code as a reason to try again later.
+  const auto refuse = [&](const std::string& more) {
+    return Error{ErrorCode::Unavailable, name + " is still being applied (" + current.step()->text +
+                                             "); wait for it, or run `parley apply FILE --cancel`" +
+                                             more};
+  };
+  if (!current.is_abandonable())
+    return refuse(". No file can supersede it, because the new copy may already be in use");
+  if (!is_stuck) return refuse(". A corrected file supersedes it once it has stopped advancing");
+  Revision abandoned = after_failure(current, "superseded");
+  abandoned.version = current.version;
+  Result<ChangePlan> plan = plan_from(abandoned);
+  if (!plan)
+    return refuse(". It is stuck, but this file cannot supersede it:\n" + plan.error().message);
+  const std::string notice = "it abandons " + name + ", which is stuck at: " + current.step()->text;
+  plan->warnings.push_back(notice);
+  plan->losses.push_back(notice);
+  return plan;
+}
+
+}  // namespace parley::revision
