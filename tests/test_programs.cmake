@@ -85,7 +85,8 @@ parley_add_test(sim/smoke ${simulation} parley_traces
   NEEDS ${plugins} backend_single_paxos_SmallerQuorum authenticator_interactive component_obliging)
 parley_add_test(sim/reload ${simulation} NEEDS ${plugins} object_table)
 parley_add_test(sim/operator ${simulation} NEEDS ${plugins})
-parley_add_test(sim/node ${simulation} NEEDS ${plugins} object_table)
+parley_add_test(sim/node ${simulation} NEEDS ${plugins} object_table
+  backend_multi_paxos_RecoveryTrustsTornLog)
 parley_add_test(sim/redis ${simulation} NEEDS ${plugins})
 parley_add_test(sim/multicast ${simulation} PLUGINS program_carrier
   NEEDS program_carrier authenticator_ideal topology_token_ring object_oracle backend_multi_paxos

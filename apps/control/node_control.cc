@@ -8,8 +8,11 @@
 #include "apps/control/disk_control.h"
 #include "apps/control/repair/divergence_guard.h"
 #include "apps/control/repair/store_checks.h"
+#include "apps/control/revision/registry_frames.h"
 #include "apps/control/revision/revision_control.h"
 #include "apps/control/revision/revision_file.h"
+#include "apps/control/start/first_contact.h"
+#include "apps/control/start/first_document.h"
 #include "apps/control/start/greeter.h"
 #include "apps/control/start/rejoin_watch.h"
 #include "apps/control/status/condition_log.h"
@@ -19,6 +22,20 @@ namespace parley {
 namespace {
 
 constexpr Duration leadership_transfer_time_max = 2s;
+
+/// Does nothing unless the frame asks for it.
+void send_first_document(NodeEnvironment& environment, PrincipalId to, ByteView frame) {
+  const Greeter& greeter = environment.greeter();
+  const auto message = revision::open_registry_frame(greeter, to, environment.self(), frame);
+  const auto answer =
+      message ? answer_first_document(*message, environment.directory()) : std::nullopt;
+  const auto sealed = answer ? revision::seal_registry_frame(greeter, to, *answer) : std::nullopt;
+  if (!sealed) return;
+  environment.dial({to});
+  if (!environment.is_linked(to)) return;
+  environment.send(to, *sealed);
+  environment.flush();
+}
 
 }  // namespace
 
@@ -38,6 +55,12 @@ NodeControl::NodeControl(NodeEnvironment& environment)
 NodeControl::~NodeControl() = default;
 
 Status NodeControl::prepare(Boot& boot) {
+  if (Status noted = record_new_directory(environment_.directory(), boot); !noted) return noted;
+  // The node then tells empty peers that the cluster is not new.
+  if (boot.founding == Founding::ByMajority && boot.loss == DataLoss::Unbounded &&
+      !revision::read_history_ids(environment_.directory()).empty())
+    boot.founding = Founding::Forbidden;
+  if (Status noted = health_.emptied().prepare(boot); !noted) return noted;
   divergence_->prepare(boot);
   environment_.greeter().set_extensions(codes_->announcement());
   return codes_->open(boot);
@@ -93,6 +116,8 @@ void NodeControl::follow_service() {
 }
 
 void NodeControl::on_frame(PrincipalId from, ByteView frame) {
+  if (environment_.tables().deployment.revision == 0)
+    send_first_document(environment_, from, frame);
   if (revisions_ == nullptr || !revisions_->on_frame(from, frame))
     health_.on_heartbeat(from, frame);
 }
@@ -103,10 +128,16 @@ void NodeControl::on_peer_greeted(PrincipalId peer, ByteView extensions) {
 }
 
 bool NodeControl::admit(const Arrived& arrived) {
+  if (!has_contact_) {
+    const Status noted = record_contact(environment_.directory());
+    has_contact_ = noted.ok();
+    if (!noted) environment_.shut_down(noted.error());
+    if (!noted) return false;
+  }
   const bool is_foreign =
       revisions_ != nullptr && (revisions_->objection(arrived.from) != nullptr ||
                                 revisions_->objection(arrived.frame.issuer) != nullptr);
-  return !is_foreign && codes_->admit(arrived);
+  return !is_foreign && !health_.emptied().holds(arrived.frame.instance) && codes_->admit(arrived);
 }
 
 const std::string* NodeControl::objection(PrincipalId peer, InstanceId instance) const {

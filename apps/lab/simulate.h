@@ -45,6 +45,8 @@ enum class OperatorMutation : std::uint8_t {
   UnguardedRevision,
   AnyNodeFounds,
   AsksOnlyKnownPeers,
+  IgnoresBackupCluster,
+  EarlierGuard,  ///< HistoryCheck::has_earlier_rules. Only for runs that apply no files.
 };
 
 struct SimulateOptions {

@@ -13,6 +13,7 @@
 #include "apps/lab/conformance/default_config.h"
 #include "apps/lab/history/dialect.h"
 #include "apps/lab/redis/redis_workload.h"
+#include "apps/lab/replay/earlier_release.h"
 #include "apps/lab/run/run_setting.h"
 #include "apps/lab/run/storage_faults.h"
 #include "apps/lab/simulate.h"
@@ -188,10 +189,12 @@ Result<std::shared_ptr<const Simulator>> Simulator::make(const Deployment& deplo
   const Result<std::shared_ptr<const Tables>> plain =
       make_lab_tables(*simulated, catalogue, hash, {});
   if (!plain) return plain.error();
-  const Result<std::shared_ptr<const Tables>> tables =
+  Result<std::shared_ptr<const Tables>> tables =
       recorded.empty() ? plain
                        : make_lab_tables(*simulated, catalogue, hash, recording_engines(recorded));
   if (!tables) return tables.error();
+  if (options.operator_mutation == OperatorMutation::EarlierGuard)
+    tables = tables_with_earlier_guard(**tables, *tables);
   const std::shared_ptr<Simulator> simulator{new Simulator(*tables, options, std::move(programs))};
   simulator->plain_tables_ = *plain;
   std::vector<std::shared_ptr<const Tables>> all{*tables};

@@ -89,16 +89,52 @@ campaign_operator() {
   return "$status"
 }
 
-# Whole nodes under all workloads, first with a fixed deployment and then through three changes.
+# Whole nodes under all workloads, faults and mistakes, while files are applied. A row has its share
+# of the seeds in percent, its first deployment, and those that it applies. Applying the first one
+# again renews the store. The rows get different seeds.
+readonly node_rows=(
+  "4 node/three node/chain node/replaced node/three"
+  "20 apply/multi_paxos apply/multi_paxos"
+  "8 apply/multi_paxos apply/five_members apply/other_members"
+  "18 apply/chain apply/multi_paxos"
+  "18 apply/primary_backup apply/chain"
+  "18 apply/vertical_paxos apply/primary_backup"
+  "10 apply/program apply/program"
+  "2 apply/pbft apply/pbft"
+  "2 apply/hotstuff apply/hotstuff")
+
 campaign_nodes() {
-  local seeds=${PARLEY_SIMULATE_SEEDS:-2000} folder=tests/sim/node status=0
-  local command=(build/bin/parley simulate "$folder/plan.toml" --jobs "$(nproc)"
-    -d build/plugins -d build/fixtures/object_table)
+  local status=0
   compile build sim_node_test
-  "${command[@]}" --seeds "$seeds" || status=1
-  "${command[@]}" --seeds "$(((seeds + 9) / 10))" --apply="$folder"/{chain,replaced,three}.toml ||
-    status=1
+  simulate_node_rows "${PARLEY_SIMULATE_SEEDS:-10000}" || status=1
   build/bin/simulation_tests --area=sim/node --gtest_filter='*Found*' || status=1
+  return "$status"
+}
+
+# simulate_node_rows SEEDS: prints each row, followed by its violations and their commands.
+simulate_node_rows() {
+  local report=build/nodes.json first=${PARLEY_FIRST_SEED:-1} status=0
+  local row share from applied name seeds plan options
+  printf '%-22s %-52s %6s %8s %8s %10s\n' from to seeds seconds excused violations
+  for row in "${node_rows[@]}"; do
+    read -r share from applied <<<"$row"
+    seeds=$((($1 * share + 99) / 100))
+    plan=build/nodes_${from/\//_}.toml
+    sed "s|^deployment = .*|deployment = \"../tests/sim/$from.toml\"|" \
+      tests/sim/node/plan.toml >"$plan"
+    # The operator's script empties more disks in a run than a Byzantine backend tolerates.
+    [[ ! $from =~ pbft|hotstuff ]] || sed -i 's/^operator = true/operator = false/' "$plan"
+    options=(--first "$first" --seeds "$seeds" -d build/plugins -d build/fixtures/object_table)
+    for name in $applied; do options+=(--apply "tests/sim/$name.toml"); done
+    [[ $from != "$applied" ]] || options+=(--renew kv)
+    build/bin/parley simulate "$plan" "${options[@]}" --no-digest \
+      --jobs "${PARLEY_JOBS:-$(nproc)}" --json >"$report" || status=1
+    printf '%-22s %-52s %6s %8s %8s %10s\n' "$from" "$applied" "$(number_in "$report" runs)" \
+      "$(($(number_in "$report" elapsed_ms) / 1000))" "$(excused_in "$report")" \
+      "$(grep -c '"command":' "$report" || true)"
+    grep -E '"(invariant|message|command)":' "$report" || true
+    first=$((first + seeds))
+  done
   return "$status"
 }
 
@@ -189,6 +225,11 @@ campaign_byzantine() {
 
 # number_in FILE KEY: prints a number from a JSON report that has one key per line.
 number_in() { sed -n -E "s/^ *\"$2\": ([0-9]+),?\$/\1/p" "$1" | head -n 1; }
+
+# excused_in FILE: prints how many runs of such a report were excused or ended early.
+excused_in() {
+  awk -F': ' '/^ *"(excused|ended early), because/ { runs += $NF } END { print runs + 0 }' "$1"
+}
 
 campaign_explore() {
   say "exploring every state of configs/register.toml"

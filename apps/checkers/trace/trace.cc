@@ -21,7 +21,9 @@ namespace parley {
 namespace {
 
 constexpr std::string_view magic = "PARLEYTR";
-constexpr std::uint8_t trace_version = 8;
+constexpr std::uint8_t trace_version = 9;
+/// The last that release 0.3.0 wrote. Only the rules of recovery differ.
+constexpr std::uint8_t trace_version_earlier_rules = 8;
 /// The first with reloads, and with settings in its header.
 constexpr std::uint8_t trace_version_settings = 7;
 /// Written by 0.1.0. Its Boot has no `loss`, and its frames no count of records.
@@ -428,7 +430,7 @@ TraceHeader trace_header(const Tables& tables, PrincipalId node) {
 void append_header(Bytes& bytes, const TraceHeader& header) {
   Writer file{bytes};
   file.raw(view_of(magic));
-  file.u8(trace_version);
+  file.u8(header.has_earlier_rules ? trace_version_earlier_rules : trace_version);
   Bytes payload;
   Writer out{payload};
   out.varint(header.principal.value);
@@ -494,6 +496,7 @@ Result<TraceReader> TraceReader::open(ByteView bytes) {
     header.instances.push_back(read_instance(in, principals_count));
   }
   if (version >= trace_version_settings) header.settings = to_bytes(in.bytes());
+  header.has_earlier_rules = version <= trace_version_earlier_rules;
   if (!in.finished() || principal >= principals_count ||
       principals_count > limits::principals_count_max) {
     return Error{ErrorCode::BadSource, "trace: the header is malformed"};

@@ -73,7 +73,8 @@ struct TraceHeader {
   std::string deployment{};
   std::vector<std::string> principals{};  ///< What they are called, by id.
   std::vector<Instance> instances{};
-  Bytes settings{};  ///< At the beginning (settings.h). Empty before version 7.
+  Bytes settings{};                ///< At the beginning (settings.h). Empty before version 7.
+  bool has_earlier_rules = false;  ///< Before version 9. As in HistoryCheck.
 };
 
 /// Without a life.

@@ -113,7 +113,10 @@ void NodeHealth::observe(Time now) {
       on_suspended(watched, now);
       continue;
     }
-    const Participation participation = kernel_.participation(watched.route->id);
+    const InstanceId id = watched.route->id;
+    if (emptied_.holds(id)) emptied_.review(*watched.route, watched.health.verdict(now).available);
+    const Participation participation =
+        emptied_.holds(id) ? Participation::Recovering : kernel_.participation(id);
     InstanceHealth::View view{.available = works && participation == Participation::Voting,
                               .membership = kernel_.membership(watched.route->id),
                               .recovering = participation == Participation::Recovering,
@@ -246,6 +249,8 @@ void NodeHealth::log_leader_and_quorum(Watched& watched, Time now) {
 std::optional<Condition> NodeHealth::participation_fault(const InstanceRoute& route) const {
   if (const std::string* const reason = kernel_.suspension(route.id))
     return condition_of(ConditionKind::Suspended, route, "suspended on this node: " + *reason);
+  if (emptied_.holds(route.id))
+    return condition_of(ConditionKind::Recovering, route, EmptiedReplicas::obstacle(route));
   switch (kernel_.participation(route.id)) {
     case Participation::Voting:
       break;

@@ -13,6 +13,7 @@
 #include "apps/control/health/instance_health.h"
 #include "apps/control/health/peer_probes.h"
 #include "apps/control/node_environment.h"
+#include "apps/control/repair/emptied_replicas.h"
 #include "apps/service/member_changer.h"
 
 namespace parley {
@@ -53,6 +54,7 @@ class NodeHealth {
   const InstanceHealth* find(InstanceId instance) const;
   /// Under a configuration master: how many members the object should have. Otherwise 0.
   std::size_t wanted_members(InstanceId instance) const;
+  EmptiedReplicas& emptied() { return emptied_; }
   const PeerProbes& probes() const { return probes_; }
   /// Takes the progress of peers from their replies to this node's pings.
   MemberChanger::Progress progress() const;
@@ -86,6 +88,7 @@ class NodeHealth {
   std::unique_ptr<ServiceDriver::Timer> tick_;
   std::vector<Watched> watched_;
   PeerProbes probes_;
+  EmptiedReplicas emptied_{environment_};
   bool running_ = false;
   std::uint32_t ticks_since_ping_ = 0;
   std::uint64_t syncs_ = 0;  ///< Completed when the disk was last seen to work,

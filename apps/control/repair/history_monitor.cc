@@ -49,6 +49,18 @@ std::string HistoryMonitor::waiting_reason(const InstanceRoute& route) const {
   const histories::ObjectHistory& history = *history_on(node_, route.id);
   if (history.awaits_rollout())
     return "it is new, and waits until a majority of its hosts has it too";
+  if (!history.missing_witnesses().empty()) {
+    return "this node has no data, and may have voted with a disk that is lost. Only " +
+           environment_.names(history.missing_witnesses()) + " can tell, so it waits for an answer";
+  }
+  if (!history.knowing_history().empty()) {
+    return fmt::format(
+        "this node has no data, and is waiting for peers that have. The cluster is not new, "
+        "because "
+        "{} knows of earlier data. If no node has any left, restore a backup onto empty "
+        "directories; see docs/runbooks/backup-restore.md",
+        environment_.names(history.knowing_history()));
+  }
   if (history.founding() == Founding::Forbidden) {
     return "this node has no data, and is waiting for peers that have, because [deployment] "
            "allow_founding = false forbids a new cluster. If the object is new, start its hosts "
@@ -76,7 +88,8 @@ std::string HistoryMonitor::obstacle_of(const InstanceRoute& route) const {
     return fmt::format(
         "object {}: this node's data belongs to another history than that of {}. The node keeps it "
         "and does not serve. Stop the side that is wrong, save its data with `parley objects "
-        "salvage`, and put the right directory back or replace the node; see "
+        "salvage`, rename its directory and keep it, and then put the right directory back or "
+        "start the node empty; see "
         "docs/operating/histories.md",
         route.name, environment_.names(foreign_peers_of(node_) & route.hosts));
   }

@@ -23,8 +23,9 @@ std::string steps_to_replace_member(const std::string& object, const std::string
 
 std::string steps_to_renew(const std::string& object, const std::string& node) {
   return fmt::format(
-      "  2. Otherwise hand {0} over to a new instance, in which {1} has promised nothing. On "
-      "another node, run: parley apply FILE --renew {0} --without {1}\n"
+      "  2. Otherwise, if the other members still serve {0}, hand it over to a new instance, in "
+      "which {1} has promised nothing. On another node, run: parley apply FILE --renew {0} "
+      "--without {1}\n"
       "  3. Start {1} again.",
       object, node);
 }
@@ -33,8 +34,10 @@ std::string steps_to_rebuild(const std::string& object, const std::string& node)
   return fmt::format(
       "  2. Otherwise keep {1} stopped. The other members serve as long as a majority runs.\n"
       "  3. The members of {0} are fixed, so {1} can only rejoin in a new cluster: stop the "
-      "clients, copy the data out (parley objects export FILE {0} {0}.state, or with a client if "
-      "the backend has no export), stop all nodes, move every node's directory away, start all "
+      "clients, copy the data of every object out (parley objects export FILE {0} {0}.state, or "
+      "with a client if "
+      "the backend has no export), check that each copy succeeded, stop all nodes, rename every "
+      "node's directory and keep it, start all "
       "nodes, and copy the data in (parley objects import FILE {0} {0}.state, or with the client).",
       object, node);
 }
@@ -43,6 +46,7 @@ std::string steps_to_salvage(const std::string& object, const std::string& node)
   return fmt::format(
       "  2. Otherwise restore a backup, or salvage what is intact:\n"
       "     parley objects salvage FILE {0} DATA_DIR/{1} {0}.state\n"
+      "     Repeat that for every other object of {1}. Continue only if each salvage succeeded:\n"
       "     mv DATA_DIR/{1} DATA_DIR/{1}.old\n"
       "     parley objects import FILE {0} {0}.state",
       object, node);
@@ -51,8 +55,9 @@ std::string steps_to_salvage(const std::string& object, const std::string& node)
 std::string steps_to_restart_program(const std::string& program, const std::string& node) {
   return fmt::format(
       "  2. Otherwise keep {1} stopped; {0} treats it as crashed.\n"
-      "  3. To restart with an empty state, stop all nodes of {0}, move their directories away, "
-      "and start them.",
+      "  3. To restart {0} with an empty state, remove it from the file, run `parley apply FILE "
+      "--delete {0} --without {1}`, and add it again. Keep every directory, because it also holds "
+      "the node's objects.",
       program, node);
 }
 

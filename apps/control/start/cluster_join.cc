@@ -3,10 +3,35 @@
 
 #include "apps/assembly/numbering.h"
 #include "apps/control/revision/revision_file.h"
+#include "apps/control/start/first_contact.h"
+#include "apps/control/start/first_document.h"
 #include "apps/control/start/node_start.h"
 #include "apps/service/coverage_mark.h"
 
 namespace parley {
+namespace {
+
+/// Nullopt if the peer runs an earlier release.
+std::optional<revision::ClusterIdentity> identity_in(const ClusterHint& hint) {
+  Reader in{hint.identity};  // Later releases may append to it.
+  revision::ClusterIdentity identity;
+  revision::read_field(in, identity);
+  return in.ok() ? std::optional{identity} : std::nullopt;
+}
+
+bool may_have_data(const ClusterHint& hint) {
+  const auto identity = identity_in(hint);
+  return hint.revision > 0 || !identity || !identity->known.empty() || identity->store != 0;
+}
+
+bool are_of_different_clusters(const ClusterHint& left, const ClusterHint& right) {
+  const auto ours = identity_in(left);
+  const auto theirs = identity_in(right);
+  return ours && theirs &&
+         revision::compare_ids(ours->known, theirs->known) == revision::Kinship::Other;
+}
+
+}  // namespace
 
 ClusterJoin::ClusterJoin(JoinEnvironment& environment, const Deployment& file, PrincipalId self,
                          const PrincipalSet& local, FilePath directory, const JoinRule& rule)
@@ -17,29 +42,31 @@ ClusterJoin::ClusterJoin(JoinEnvironment& environment, const Deployment& file, P
       directory_(std::move(directory)) {
   constexpr std::size_t probed_peers_max = 16;
   PARLEY_ASSERT(local.contains(self));
-  // A cluster that is restored after all earlier nodes have left has no other founders.
-  for (std::uint32_t i = 0; i < file.principals.size(); ++i) {
-    if (std::ranges::count(rule.earlier_nodes, file.principals[i].name) == 0) continue;
-    why_no_founder_ =
-        "its keys were added to those of an existing deployment. Check that it can reach " +
-        file.principals[i].name + ". If no node has any data, start it once with --force-founding";
-    if (!local.contains(PrincipalId{i})) continue;
-    why_no_founder_.clear();
-    break;
+  (revision::present_nodes(file) - local).for_each([&](PrincipalId peer) {
+    if (peers_.size() < probed_peers_max) peers_.insert(peer);
+  });
+  // The nodes of a process start together, and the peers may be waiting for one that has data.
+  for (const PrincipalId node : (local - PrincipalSet{self}).members()) {
+    if ((directory_.parent_path() / file.principals[node.value].name / "cluster.toml").is_file())
+      return;
   }
   if (rule.forbids_founding) {
     why_no_founder_ =
         "[deployment] allow_founding = false forbids a new cluster. If the cluster is new, start "
         "its nodes once without that key";
+    return;
   }
-  // The nodes of a process start together, and the peers may be waiting for one that has data.
-  (local - PrincipalSet{self}).for_each([&](PrincipalId node) {
-    if ((directory_.parent_path() / file.principals[node.value].name / "cluster.toml").is_file())
-      why_no_founder_.clear();
-  });
-  (revision::present_nodes(file) - local).for_each([&](PrincipalId peer) {
-    if (peers_.size() < probed_peers_max) peers_.insert(peer);
-  });
+  for (std::uint32_t i = 0; i < file.principals.size(); ++i) {
+    if (std::ranges::count(rule.earlier_nodes, file.principals[i].name) > 0)
+      earlier_.insert(PrincipalId{i});
+  }
+  // A cluster that is restored after all earlier nodes have left has no other founders.
+  if (earlier_.empty() || !(earlier_ & local).empty()) return;
+  why_no_founder_ =
+      "its keys were added to those of an existing deployment. Check that it can reach " +
+      file.principals[earlier_.members().back().value].name +
+      ". If no node has any data, start it once with --force-founding";
+  earlier_ &= peers_;
 }
 
 Result<std::string> ClusterJoin::attempt() {
@@ -48,66 +75,158 @@ Result<std::string> ClusterJoin::attempt() {
   if (!found) return found.error();
   const revision::SharedRevision& stored = *found;
   const std::optional<PrincipalId> number = stored ? stored->node(name_) : std::nullopt;
-  const bool has_data = (directory_ / "cluster.toml").is_file();
+  const bool has_data =
+      (directory_ / "cluster.toml").is_file() && (stored != nullptr || !is_unused(directory_));
   const bool must_wait = has_met_cluster_ || (stored != nullptr && !number);
-  const std::optional<ClusterHint> hint =
-      ask(has_data && !must_wait ? 300ms : 2s, has_data && (stored == nullptr || number));
-  if (!why_no_founder_.empty() && !hint && !has_data && stored == nullptr && has_durable_object()) {
-    return wait(
-        CoverageMark::JoinWaitsForPeers,
-        "this node has no data, and is waiting for peers that have, because " + why_no_founder_);
+  const Hints hints = ask(has_data && !must_wait ? 300ms : 2s);
+  if (!has_data && stored == nullptr) {
+    if (const std::string reason = why_empty_node_waits(hints); !reason.empty())
+      return wait(CoverageMark::JoinWaitsForPeers, reason);
   }
+  const std::optional<ClusterHint> hint =
+      latest_of(hints, has_data && (stored == nullptr || number));
   const std::optional<PrincipalId> listed = hint ? number_in(*hint) : std::nullopt;
   // After it has booted, the node can learn only from the peers that its revision names.
-  const bool is_same_node = number && listed == number;
-  const bool keeps_revision = hint && number &&
-                              (hint->revision < stored->number ||
-                               (is_same_node && hint->principals.size() <= stored->nodes.size()));
+  const bool keeps_revision =
+      hint && number &&
+      (hint->revision < stored->number ||
+       (listed == number && hint->principals.size() <= stored->nodes.size()));
   const bool needs_none = hint && hint->revision == 0 && stored == nullptr &&
                           (has_data || listed || only_adds_nodes(*hint));
+  if (needs_none && !has_data) {
+    if (Status prepared = prepare_first_boot(hints); !prepared) return prepared.error();
+  }
   if ((!hint && !must_wait) || keeps_revision || needs_none) return std::string{};
   has_met_cluster_ = true;
   if (!hint || !listed || hint->revision == 0) {
     return wait(CoverageMark::JoinWaitsForApply,
                 "the cluster does not list this node; waiting for `parley apply` to add it");
   }
-  const Result<revision::SharedRevision> fetched = environment_.fetch(*hint, *listed);
+  return take_revision(*hint, *listed, stored.get());
+}
+
+/// The hints that a trusted peer gives, or enough others.
+ClusterJoin::Hints ClusterJoin::ask(Duration patience) const {
+  const Hints all = environment_.probe(peers_, patience);
+  const revision::Electorate electorate = revision::electorate_of(file_, {});
+  const auto claim = [](const auto& each) {
+    return std::tie(each.second.revision, each.second.instances_digest, each.second.principals);
+  };
+  Hints credible;
+  for (const auto& each : all) {
+    const auto equal = static_cast<std::size_t>(std::ranges::count(all, claim(each), claim));
+    if (electorate.trusted.contains(each.first) || equal > electorate.faulty_max)
+      credible.insert(each);
+  }
+  return credible;
+}
+
+/// A member prefers a hint that lists it, because any other may come from a wrong directory.
+std::optional<ClusterHint> ClusterJoin::latest_of(const Hints& hints, bool is_member) const {
+  const auto latest = std::ranges::max_element(hints, {}, [&](const auto& each) {
+    const ClusterHint& hint = each.second;
+    return std::tuple{is_member && number_in(hint), hint.revision, hint.principals.size()};
+  });
+  return latest == hints.end() ? std::nullopt : std::optional{latest->second};
+}
+
+/// An empty node cannot tell which of two clusters is its own, nor that a silent one is new.
+std::string ClusterJoin::why_empty_node_waits(const Hints& hints) const {
+  const PrincipalSet trusted = revision::electorate_of(file_, {}).trusted;
+  PrincipalSet answering;
+  for (const auto& [peer, hint] : hints) {
+    answering.insert(peer);
+    for (const auto& [other, its_hint] : hints) {
+      if (hint.revision == 0 || !trusted.includes({peer, other}) ||
+          !are_of_different_clusters(hint, its_hint))
+        continue;
+      return "this node has no data, and waits because " + file_.principals[peer.value].name +
+             " and " + file_.principals[other.value].name +
+             " have the data of different clusters. Stop the wrong one; see "
+             "docs/operating/histories.md";
+    }
+  }
+  const auto has_data = [](const auto& each) { return may_have_data(each.second); };
+  // One earlier node that is empty may have lost its disk.
+  const bool is_new = !answering.empty() && (earlier_.empty() || (answering & earlier_).size() >=
+                                                                     majority(earlier_.size()));
+  if (why_no_founder_.empty() || is_new || std::ranges::any_of(hints, has_data) ||
+      !has_durable_object())
+    return {};
+  return "this node has no data, and is waiting for peers that have, because " + why_no_founder_;
+}
+
+/// For an empty node whose peers have no revision. It takes their document if they would refuse
+/// its file, and sets aside what an earlier start has made from a wrong one.
+Status ClusterJoin::prepare_first_boot(const Hints& hints) const {
+  const auto other = std::ranges::find_if(
+      hints, [&](const auto& each) { return runs_other_document(each.second); });
+  std::optional<std::string> document;
+  if (other != hints.end()) {
+    ClusterHint asked = other->second;
+    asked.revision = first_document_revision;
+    const Result<revision::SharedRevision> fetched = environment_.fetch(asked, *number_in(asked));
+    if (fetched && *fetched != nullptr) document = (*fetched)->documents.front().content;
+  }
+  if (is_unused(directory_) && (document || !fits_file())) {
+    if (Status moved = set_unused_aside(); !moved) return moved;
+  }
+  if (!document) return {};
+  environment_.mark(CoverageMark::RevisionFetched);
+  environment_.log(LogLevel::Warning,
+                   "fetched the deployment file of its peers, whose nodes or instances differ from "
+                   "those of its own");
+  if (Status made = directory_.make_directory(); !made) return made;
+  return fetched_document(directory_).replace(view_of(*document));
+}
+
+/// Whether the peer has data and lists this node, and a reload would not give it the node's file.
+bool ClusterJoin::runs_other_document(const ClusterHint& hint) const {
+  const auto identity = identity_in(hint);
+  if (!identity || identity->known.empty() || !number_in(hint)) return false;
+  const std::vector<std::string> names = numbering_of(file_).principals;
+  const auto [theirs, own] = std::ranges::mismatch(hint.principals, names);
+  const std::shared_ptr<const Tables> tables = environment_.own_tables();
+  return (theirs != hint.principals.end() && own != names.end()) || tables == nullptr ||
+         !begins_with_instances(*tables, hint.instances_digest);
+}
+
+Result<std::string> ClusterJoin::take_revision(const ClusterHint& hint, PrincipalId listed,
+                                               const revision::Revision* stored) {
+  const Result<revision::SharedRevision> fetched = environment_.fetch(hint, listed);
+  const std::optional<PrincipalId> number = stored ? stored->node(name_) : std::nullopt;
   const bool is_later = fetched && *fetched != nullptr &&
                         (stored == nullptr || (*fetched)->version > stored->version);
-  if (!is_later && is_same_node) return std::string{};
+  if (!is_later && number == listed) return std::string{};
   if (!fetched) return fetched.error();
-  if (is_later && (stored == nullptr || number) && is_other_clusters(**fetched, stored.get())) {
+  if (!is_later) {
+    return wait(CoverageMark::JoinWaitsForRevision,
+                "no peer has sent the cluster's revision; check the keys, and the peers' logs");
+  }
+  const revision::Revision& later = **fetched;
+  PARLEY_ASSERT(later.node(name_).has_value());
+  if ((stored == nullptr || number) && is_other_clusters(later, stored)) {
     environment_.mark(CoverageMark::OtherClustersRevisionIgnored);
     environment_.log(LogLevel::Warning,
                      "a peer has a revision that this node's data does not show to be its "
                      "cluster's, so the node starts without it");
     return std::string{};
   }
-  if (!is_later) {
-    return wait(CoverageMark::JoinWaitsForRevision,
-                "no peer has sent the cluster's revision; check the keys, and the peers' logs");
+  Status status;
+  // A node that was removed and added again is a new principal, with none of its earlier data.
+  if (was_removed(later, stored)) {
+    status = set_aside(".removed." + std::to_string(later.number),
+                       "the data from before the node's removal");
+    if (status) environment_.mark(CoverageMark::RemovedDirectorySetAside);
+  } else if (stored == nullptr && is_unused(directory_)) {
+    status = set_unused_aside();
   }
-  if (Status kept = store(**fetched, was_removed(**fetched, stored.get())); !kept)
-    return kept.error();
+  if (status) status = revision::write_revision_file(directory_, {encode_revision(later)});
+  if (!status) return status.error();
+  environment_.mark(CoverageMark::RevisionFetched);
+  environment_.log(LogLevel::Info,
+                   "fetched revision " + std::to_string(later.number) + " from its peers");
   return std::string{};
-}
-
-/// The latest hint that a trusted peer gives, or enough others. A member prefers one that lists it,
-/// because any other may come from a wrong directory.
-std::optional<ClusterHint> ClusterJoin::ask(Duration patience, bool is_member) const {
-  const auto hints = environment_.probe(peers_, patience);
-  const revision::Electorate electorate = revision::electorate_of(file_, {});
-  const auto rank = [&](const ClusterHint& hint) {
-    return std::tuple{is_member && number_in(hint), hint.revision, hint.principals.size()};
-  };
-  std::optional<ClusterHint> latest;
-  for (const auto& each : hints) {
-    const auto equal = static_cast<std::size_t>(std::ranges::count_if(
-        hints, [&](const auto& other) { return other.second == each.second; }));
-    if (!electorate.trusted.contains(each.first) && equal <= electorate.faulty_max) continue;
-    if (!latest || rank(each.second) > rank(*latest)) latest = each.second;
-  }
-  return latest;
 }
 
 std::optional<PrincipalId> ClusterJoin::number_in(const ClusterHint& hint) const {
@@ -122,6 +241,14 @@ bool ClusterJoin::has_durable_object() const {
            const StoreFactory* const store = tables->catalogue->store(object.store.name);
            return store != nullptr && store->durable();
          });
+}
+
+/// False also if the directory has no intact record.
+bool ClusterJoin::fits_file() const {
+  const std::optional<ClusterRecord> record = read_intact_record(directory_);
+  const std::shared_ptr<const Tables> tables = environment_.own_tables();
+  return record && tables != nullptr &&
+         check_directory(directory_, cluster_record(*tables, self_, record->fingerprints));
 }
 
 /// Such a file needs only a reload of the other nodes.
@@ -149,9 +276,8 @@ bool ClusterJoin::is_other_clusters(const revision::Revision& fetched,
   if (record && std::ranges::none_of(record->objects, is_deleted)) return false;
   if (!own.empty()) return true;
   if (stored != nullptr) return !stored->histories;
-  const std::shared_ptr<const Tables> tables = environment_.own_tables();
-  return record && tables != nullptr &&
-         check_directory(directory_, cluster_record(*tables, self_, record->fingerprints));
+  // Only a directory of an earlier release can have a history without a file that says so.
+  return read_contact(directory_) == Contact::Unknown && fits_file();
 }
 
 /// Whether the directory is that of an earlier node of this name, which may have missed its
@@ -165,25 +291,21 @@ bool ClusterJoin::was_removed(const revision::Revision& fetched,
              fetched.node(name_).value_or(PrincipalId{}).value;
 }
 
-/// A node that was removed and added again is a new principal, with none of its earlier data.
-Status ClusterJoin::store(const revision::Revision& fetched, bool sets_aside) const {
-  PARLEY_ASSERT(fetched.node(name_).has_value());
-  if (sets_aside) {
-    const std::string aside = directory_.string() + ".removed." + std::to_string(fetched.number);
-    if (const Status moved = directory_.system().rename(directory_.string(), aside); !moved) {
-      return Error{ErrorCode::Io,
-                   directory_.string() +
-                       " is from before the node's removal, and cannot be moved away: " +
-                       moved.error().message};
-    }
-    environment_.mark(CoverageMark::RemovedDirectorySetAside);
-    environment_.log(LogLevel::Warning,
-                     "moved the data from before the node's removal to " + aside);
+Status ClusterJoin::set_aside(const std::string& suffix, const std::string& what) const {
+  const std::string aside = directory_.string() + suffix;
+  if (const Status moved = directory_.system().rename(directory_.string(), aside); !moved) {
+    return Error{ErrorCode::Io, directory_.string() + " holds " + what +
+                                    ", and cannot be moved away: " + moved.error().message};
   }
-  environment_.mark(CoverageMark::RevisionFetched);
-  environment_.log(LogLevel::Info,
-                   "fetched revision " + std::to_string(fetched.number) + " from its peers");
-  return revision::write_revision_file(directory_, {revision::encode_revision(fetched)});
+  environment_.log(LogLevel::Warning, "moved " + what + " to " + aside);
+  return {};
+}
+
+Status ClusterJoin::set_unused_aside() const {
+  const auto suffix = [](unsigned number) { return ".unused." + std::to_string(number); };
+  unsigned free = 1;
+  while ((directory_.parent_path() / (directory_.filename() + suffix(free))).is_directory()) ++free;
+  return set_aside(suffix(free), "the files of a start that no peer accepted");
 }
 
 std::string ClusterJoin::wait(CoverageMark mark, const std::string& reason) {
@@ -192,13 +314,25 @@ std::string ClusterJoin::wait(CoverageMark mark, const std::string& reason) {
   return reason;
 }
 
+/// A peer answers the report of an earlier version with its revision.
+Bytes RevisionFetch::question() const {
+  if (hinted_.revision == first_document_revision) return first_document_question();
+  return revision::encode_registry_message({.version = registry_.version()});
+}
+
 void RevisionFetch::on_message(PrincipalId from, ByteView bytes) {
+  if (auto document = first_document_in(bytes);
+      document && revision::electorate_of(hinted_, {}).trusted.contains(from)) {
+    first_ = std::make_shared<const revision::Revision>(
+        revision::Revision{.documents = {{*std::move(document)}}});
+  }
   const auto message = revision::decode_registry_message(bytes);
   if (message && message->kind == revision::RegistryMessage::Kind::Decided)
     registry_.on_message(from, *message, revision::electorate_of(hinted_, {}));
 }
 
 revision::SharedRevision RevisionFetch::result() const {
+  if (hinted_.revision == first_document_revision) return first_;
   const revision::SharedRevision& found = registry_.decided();
   const bool fits = found != nullptr && found->number >= hinted_.revision &&
                     found->node(hinted_.principals[self_.value].name) == self_;

@@ -40,13 +40,23 @@ class ClusterJoin {
   Result<std::string> attempt();
 
  private:
-  std::optional<ClusterHint> ask(Duration patience, bool is_member) const;
+  using Hints = std::map<PrincipalId, ClusterHint>;
+
+  Hints ask(Duration patience) const;
+  std::optional<ClusterHint> latest_of(const Hints& hints, bool is_member) const;
+  std::string why_empty_node_waits(const Hints& hints) const;
+  Status prepare_first_boot(const Hints& hints) const;
+  bool runs_other_document(const ClusterHint& hint) const;
+  Result<std::string> take_revision(const ClusterHint& hint, PrincipalId listed,
+                                    const revision::Revision* stored);
   bool has_durable_object() const;
+  bool fits_file() const;
   std::optional<PrincipalId> number_in(const ClusterHint& hint) const;
   bool only_adds_nodes(const ClusterHint& hint) const;
   bool is_other_clusters(const revision::Revision& fetched, const revision::Revision* stored) const;
   bool was_removed(const revision::Revision& fetched, const revision::Revision* stored) const;
-  Status store(const revision::Revision& fetched, bool sets_aside) const;
+  Status set_aside(const std::string& suffix, const std::string& what) const;
+  Status set_unused_aside() const;
   std::string wait(CoverageMark mark, const std::string& reason);
 
   JoinEnvironment& environment_;
@@ -55,22 +65,21 @@ class ClusterJoin {
   const std::string& name_;
   FilePath directory_;
   std::string why_no_founder_;  ///< Empty if the node may boot without an answer.
+  PrincipalSet earlier_;        ///< If they are the reason: the peers that had their keys before.
   PrincipalSet peers_;
   bool has_met_cluster_ = false;
   std::string reason_;
 };
 
-/// Learns a revision that lists the node, and is at least as new as `hinted.revision`.
+/// Learns a revision that lists the node, and is at least as new as `hinted.revision`. For
+/// first_document_revision, the result has the number 0 and nothing but the document.
 class RevisionFetch {
  public:
   /// `hinted` outlives it.
   RevisionFetch(const Deployment& hinted, PrincipalId self) : hinted_(hinted), self_(self) {}
 
   PrincipalSet peers() const { return revision::present_nodes(hinted_) - PrincipalSet{self_}; }
-  /// A peer answers this report of an earlier version with its revision.
-  Bytes question() const {
-    return revision::encode_registry_message({.version = registry_.version()});
-  }
+  Bytes question() const;
   void on_message(PrincipalId from, ByteView bytes);
   /// Null until there is one.
   revision::SharedRevision result() const;
@@ -79,6 +88,7 @@ class RevisionFetch {
   const Deployment& hinted_;
   PrincipalId self_;
   revision::Registry registry_{revision::RegistryState{}};
+  revision::SharedRevision first_;
 };
 
 }  // namespace parley

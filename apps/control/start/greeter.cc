@@ -133,12 +133,14 @@ Result<SealedHello> Greeter::read(ByteView message) const {
 
 std::string Greeter::objection(const Hello& hello) const {
   if (hello.deployment != deployment_) return "it belongs to another deployment";
+  has_met_revision_ = has_met_revision_ || hello.objects.count == 0;
   if (origin_ && hello.objects.count > 0 && hello.objects.digest != *origin_) {
-    return "it started from an edited file without the cluster's revision; restart it while its "
-           "peers run";
+    return "it started from an edited file without the cluster's revision; unless it restarts by "
+           "itself, restart it while its peers run";
   }
   const bool alike = begins_alike(principals_, hello.principals);
   if (!alike || !begins_alike(objects_, hello.objects)) {
+    has_met_other_file_ = has_met_other_file_ || hello.objects.count > 0;
     return std::string{"its deployment file has different "} +
            (alike ? "objects, .ado sources, members or backends" : "[principals]") +
            ", or lists them in another order; give all nodes the same file, and add new entries "
@@ -178,12 +180,16 @@ bool Greeter::verifies(PrincipalId from, ByteView body, ByteView evidence) const
 }
 
 ClusterHint Greeter::hint() const {
-  return {tables_.deployment.revision, objects_.back(),
-          numbering_of(tables_.deployment).principals};
+  return {tables_.deployment.revision, objects_.back(), numbering_of(tables_.deployment).principals,
+          identity_};
 }
 
 std::uint64_t instances_digest(const Tables& tables) {
   return digests_of_objects(tables).back();
+}
+
+bool begins_with_instances(const Tables& tables, std::uint64_t digest) {
+  return std::ranges::count(digests_of_objects(tables), digest) > 0;
 }
 
 }  // namespace parley

@@ -23,11 +23,13 @@ struct ClusterHint {
   std::uint64_t revision = 0;
   std::uint64_t instances_digest = 0;  ///< As in a hello.
   std::vector<std::string> principals{};
-  friend bool operator==(const ClusterHint&, const ClusterHint&) = default;
+  Bytes identity{};  ///< An encoded ClusterIdentity. Empty if the peer runs an earlier release.
 };
 
 /// What a hello says of the instances.
 std::uint64_t instances_digest(const Tables& tables);
+/// Whether that is the digest of these instances, or of the first few.
+bool begins_with_instances(const Tables& tables, std::uint64_t digest);
 
 class Greeter {
  public:
@@ -47,6 +49,10 @@ class Greeter {
   bool has_identity() const { return !identity_.empty(); }
   /// Whether a node that this one does not know has claimed to run a revision. It proves nothing.
   bool has_met_later_node() const { return has_met_later_node_; }
+  /// Whether a hello has come from a node that runs a revision. It proves nothing either.
+  bool has_met_revision() const { return has_met_revision_; }
+  /// Likewise, from a node without a revision whose nodes or instances differ from this one's.
+  bool has_met_other_file() const { return has_met_other_file_; }
 
   /// It is sealed when it answers a nonce.
   Bytes hello(HelloKind kind, PrincipalId to, std::uint64_t nonce, std::uint64_t answered) const;
@@ -83,6 +89,8 @@ class Greeter {
   Bytes extensions_;
   Bytes identity_;
   mutable bool has_met_later_node_ = false;
+  mutable bool has_met_revision_ = false;
+  mutable bool has_met_other_file_ = false;
   std::unique_ptr<const Sealer> sealer_;
 };
 

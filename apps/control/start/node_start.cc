@@ -6,6 +6,7 @@
 #include "apps/control/repair/recovery_steps.h"
 #include "apps/control/revision/erasure.h"
 #include "apps/control/revision/revision_file.h"
+#include "apps/control/start/first_document.h"
 #include "core/kernel/recovery/policy.h"
 
 namespace parley {
@@ -64,7 +65,7 @@ std::optional<std::string> document_in_place_of(const ClusterRecord& of_file,
                                                 const FilePath& directory) {
   const Result<std::string> kept = (directory / kept_document_file).read();
   // A directory that never joined a history may have been made from a wrong file.
-  if (revision::read_history_ids(directory).empty()) return std::nullopt;
+  if (revision::read_history_ids(directory).empty()) return read_fetched_document(directory);
   return kept && !check_directory(directory, of_file) ? std::optional{*kept} : std::nullopt;
 }
 

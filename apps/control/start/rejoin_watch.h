@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A node whose peers were all replaced during its absence cannot authenticate their successors. If
-// they were down when it started, it has to start again, because only ClusterJoin can reach them.
+// Restarts a node that booted while its peers were down, and that only ClusterJoin can connect to
+// them. Either they were all replaced during its absence, so that it cannot authenticate their
+// successors, or it was empty and booted from a file that they refuse.
 #pragma once
 
 #include "apps/control/node_environment.h"
@@ -14,7 +15,9 @@ class RejoinWatch {
   RejoinWatch(NodeEnvironment& environment, std::function<bool()> is_unready);
 
  private:
-  bool is_stranded() const;
+  bool has_only_later_peers() const;
+  /// Empty if a restart would not help.
+  std::string reason_to_restart() const;
   void poll();
 
   NodeEnvironment& environment_;

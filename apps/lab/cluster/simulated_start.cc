@@ -2,6 +2,7 @@
 #include "apps/lab/cluster/simulated_start.h"
 
 #include "apps/control/revision/revision_control.h"
+#include "apps/control/start/first_document.h"
 #include "apps/control/start/node_start.h"
 
 namespace parley {
@@ -97,13 +98,16 @@ Result<revision::SharedRevision> SimulatedStart::fetch(const ClusterHint& hint, 
   for (const PrincipalId peer : fetching.peers().members()) {
     const std::optional<PrincipalId> node = answering_node(own.tables().deployment, peer);
     if (!node || !exchange_hellos(own, cluster_.endpoint(*node), *node)) continue;
-    const revision::SharedRevision& theirs =
-        cluster_.control(*node).revisions()->reconciler().revision();
-    if (theirs == nullptr) continue;
-    fetching.on_message(
-        peer, revision::encode_registry_message({.kind = revision::RegistryMessage::Kind::Decided,
-                                                 .version = theirs->version,
-                                                 .payload = encode_revision(*theirs)}));
+    if (const revision::SharedRevision& theirs =
+            cluster_.control(*node).revisions()->reconciler().revision()) {
+      fetching.on_message(
+          peer, revision::encode_registry_message({.kind = revision::RegistryMessage::Kind::Decided,
+                                                   .version = theirs->version,
+                                                   .payload = encode_revision(*theirs)}));
+    } else if (const auto answer = answer_first_document(fetching.question(),
+                                                         cluster_.machine(*node).directory())) {
+      fetching.on_message(peer, *answer);
+    }
     if (fetching.result() != nullptr) break;
   }
   return fetching.result();

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/repair/divergence_guard.h"
+#include "apps/control/start/first_contact.h"
 #include "apps/lab/run/workloads.h"
 #include "core/kernel/log_entry.h"
 
@@ -21,6 +22,8 @@ class AdviceFollower final : public Workload {
 
   void on_logged(PrincipalId node, const std::string& message) override {
     if (says(message, "restart it while its peers run")) {
+      // An unused node has to restart by itself.
+      if (is_unused(run_.nodes.machine(node).directory())) return;
       later(node, [this, node] {
         count(node, "restarted");
         run_.nodes.stop(node, true);

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lab/operations/cluster_faults.h"
 
+#include "apps/assembly/numbering.h"
+#include "apps/control/revision/cluster_identity.h"
 #include "apps/lab/operations/marker_writes.h"
 #include "apps/lab/run/run.h"
 #include "core/api/call.h"
@@ -138,7 +140,9 @@ void ClusterFaults::return_after_changes(PrincipalId node) {
   run_.nodes.release(node);
 }
 
-/// The host gets an earlier or a later file, or loses its own, and its node restarts.
+/// The host gets an earlier or a later file, or loses its own, and its node restarts, perhaps with
+/// an empty disk. When the file is corrected, the operator restarts only a node that has not
+/// booted.
 void ClusterFaults::misplace_file(PrincipalId node, Duration length) {
   SimulatedMachine& machine = run_.nodes.machine(node);
   const std::vector<std::string>& documents = run_.nodes.tables().sources().documents;
@@ -148,12 +152,37 @@ void ClusterFaults::misplace_file(PrincipalId node, Duration length) {
   machine.lacks_file = machine.files.document == own;
   run_.narrate(node, "fault: its file is " +
                          (machine.lacks_file ? "missing" : documents[machine.files.document]));
+  const bool stays_wrong = !machine.lacks_file && can_live_with_file(node) && prng_.below(2) == 0;
+  has_lasting_wrong_file_ = has_lasting_wrong_file_ || stays_wrong;
+  if (!machine.lacks_file && run_.plan.has(FaultClass::Wiped) && prng_.below(2) == 0 &&
+      run_.storage.inject(FaultClass::Wiped, node, prng_)) {
+    ++run_.notes["wrong_file_on_empty_disk"];
+    // The node may then boot before any peer can tell it better.
+    if (run_.plan.has(FaultClass::PowerFailure) && prng_.below(2) == 0)
+      inject(FaultClass::PowerFailure, node, length);
+  }
   run_.nodes.stop(node, true);
+  if (stays_wrong) return;
   end_after(FaultClass::WrongFile, length, [this, node, own, &machine] {
     machine.lacks_file = false;
     machine.files.document = std::max(own, run_.document);
-    run_.nodes.stop(node, true);
+    if (!run_.world.alive(node)) run_.nodes.stop(node, true);
   });
+}
+
+/// Whether the node must manage with its present file until the end: the cluster has been founded,
+/// and the file has the addresses of the nodes that will remain.
+bool ClusterFaults::can_live_with_file(PrincipalId node) const {
+  const auto nodes_of = [&](std::size_t document) {
+    const Result<DeploymentVersion> file = run_.nodes.tables().of_file({document});
+    return file ? numbering_of(file->tables->deployment).principals : std::vector<std::string>{};
+  };
+  const auto is_recorded = [&](PrincipalId each) {
+    return !revision::read_history_ids(run_.nodes.machine(each).directory()).empty();
+  };
+  return !has_lasting_wrong_file_ &&
+         nodes_of(run_.nodes.machine(node).files.document) == nodes_of(run_.document) &&
+         std::ranges::all_of(run_.latest.present().members(), is_recorded);
 }
 
 void ClusterFaults::misplace_directory(PrincipalId node, Duration length) {

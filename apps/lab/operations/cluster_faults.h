@@ -33,6 +33,7 @@ class ClusterFaults final : public Workload {
   void stay_away(PrincipalId node, Duration length);
   void return_after_changes(PrincipalId node);
   void misplace_file(PrincipalId node, Duration length);
+  bool can_live_with_file(PrincipalId node) const;
   void misplace_directory(PrincipalId node, Duration length);
   bool can_spare(PrincipalId node) const;
   void mount(PrincipalId node, Disk disk, Duration length);
@@ -44,6 +45,7 @@ class ClusterFaults final : public Workload {
   std::map<FaultClass, std::uint64_t> injected_;
   std::map<bool, std::vector<Disk>>
       other_disks_;  ///< By whether that cluster has applied the files.
+  bool has_lasting_wrong_file_ = false;
   Duration progressed_at_{};
   Duration next_power_cut_ = draw_up_to(prng_, 1s);
 };

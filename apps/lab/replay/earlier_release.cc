@@ -9,6 +9,7 @@
 #include "apps/assembly/runners/runner_notes.h"
 #include "apps/service/capabilities.h"
 #include "core/base/limits.h"
+#include "core/kernel/recovery/history_exchange.h"
 #include "core/objects/engine.h"
 
 namespace parley {
@@ -67,6 +68,15 @@ std::shared_ptr<const Tables> tables_of_earlier_release(const Tables& tables,
         ->on_data_loss = OnDataLoss::Refuse;
   }
   add_remaining_plugins(*tables.catalogue, earlier->catalogue);
+  return {earlier, &earlier->tables};
+}
+
+std::shared_ptr<const Tables> tables_with_earlier_guard(const Tables& tables,
+                                                        std::shared_ptr<const Tables> owner) {
+  const auto earlier = std::make_shared<EarlierTables>();
+  earlier->original = std::move(owner);
+  earlier->tables = tables;
+  earlier->tables.make_history_check = histories::make_earlier_history_exchange;
   return {earlier, &earlier->tables};
 }
 

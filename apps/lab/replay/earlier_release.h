@@ -19,6 +19,10 @@ bool is_of_earlier_release(TraceReader reader);
 std::shared_ptr<const Tables> tables_of_earlier_release(const Tables& tables,
                                                         std::shared_ptr<const Tables> owner);
 
+/// Likewise, a copy whose recovery guard has the rules of release 0.3.0.
+std::shared_ptr<const Tables> tables_with_earlier_guard(const Tables& tables,
+                                                        std::shared_ptr<const Tables> owner);
+
 /// Turns heartbeats and slot tags off in each program backend that `boot` started without them.
 void match_recorded_runners(Node& node, const TraceEvent& boot);
 

@@ -190,6 +190,9 @@ Result<std::unique_ptr<ReplayedLife>> ReplayedLife::open(const Tables& tables, c
                      ", which this deployment does not have; replay it with the deployment file "
                      "that it was recorded with"};
   }
+  if (header.has_earlier_rules)
+    first->tables =
+        tables_with_earlier_guard(first->tables ? *first->tables : tables, first->tables);
   if (is_of_earlier_release(reader))
     first->tables =
         tables_of_earlier_release(first->tables ? *first->tables : tables, first->tables);

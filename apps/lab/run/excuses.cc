@@ -23,10 +23,15 @@ bool votes_unnoticed(const RunContext& run, PrincipalId node, const DiskLoss& lo
 }
 
 /// Whether a node with a sound disk has dropped a torn append, and still waits for its peers.
-bool waits_after_torn_append(const RunContext& run, const InstanceRoute& object) {
+bool waits_after_torn_append(const RunContext& run, const InstanceRoute& object, bool has_master) {
+  const bool needs_all = has_master || object.on_data_loss == OnDataLoss::Refuse;
   return std::ranges::any_of(
       (object.hosts - run.storage.damaged()).members(), [&](PrincipalId node) {
-        return run.world.machine(node, object.id) != nullptr && !run.votes(node, object.id);
+        if (run.world.machine(node, object.id) == nullptr) return false;
+        const Node& kernel = *run.world.kernel(node);
+        if (needs_all) return !run.votes(node, object.id);
+        return kernel.participation(object.id) == Participation::Recovering &&
+               !kernel.recovery_guard()->has_unrepaired_loss();
       });
 }
 
@@ -84,8 +89,7 @@ std::optional<Excuse> find_excuse(const RunContext& run) {
       } else if (loss.redundancy == Redundancy::Exceeded &&
                  run.storage.losses().size() + majority(members) > members) {
         excuse = {"more disks were damaged than the members tolerate", false};
-      } else if ((has_master || object.on_data_loss == OnDataLoss::Refuse) &&
-                 waits_after_torn_append(run, object)) {
+      } else if (waits_after_torn_append(run, object, has_master)) {
         excuse = {"a torn append met the loss of another disk", false};
       }
     }

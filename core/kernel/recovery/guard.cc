@@ -104,7 +104,9 @@ void RecoveryGuard::begin_start(std::uint64_t token, Effects& effects) {
     at_start_[each.route->id] += appended(each) - each.last;
   }
   // Traces from before version 8 were recorded with those records counted.
-  if (!background_writes_) at_start_ = record_counts();
+  if (!background_writes_ && (!histories_ || histories_->has_earlier_rules()))
+    at_start_ = record_counts();
+  freeze_counts();
   if (found_ != DataLoss::None) lose_data(found_ == DataLoss::LastAppend);
   if (own_.refused && tables_->deployment.isolates_loss) lose_data(false);
   if (own_.refused) {
@@ -117,6 +119,18 @@ void RecoveryGuard::begin_start(std::uint64_t token, Effects& effects) {
   retry_after_ = guard_retry_min;
   ask_again(effects);
   confirm_objects(effects);
+}
+
+/// A start may append records without any peer. They must not make up for lost ones either when a
+/// later start meets a peer that remembers the longer log.
+void RecoveryGuard::freeze_counts() {
+  const recovery::RecordCounts earlier = std::exchange(frozen_, {});
+  if (!histories_ || histories_->has_earlier_rules()) return;
+  for (const Guarded& each : objects_) {
+    std::uint64_t& count = at_start_[each.route->id];
+    if (earlier.contains(each.route->id)) count = std::min(count, earlier.at(each.route->id));
+    frozen_[each.route->id] = count;
+  }
 }
 
 /// A member also asks the hosts that it takes for no members: its view may be what it has lost.
@@ -380,6 +394,7 @@ void RecoveryGuard::confirm_objects(Effects& effects) {
   for (Guarded& each : objects_) {
     if (!each.confirmed && is_confirmed(each)) {
       each.confirmed = true;
+      own_changed_ = frozen_.erase(each.route->id) > 0 || own_changed_;
       opened_ |= confirming_;
       // A start that has to recover first does not vote with what the directory holds.
       if (own_.lineage.confirmed.token != own_.lineage.current().token &&

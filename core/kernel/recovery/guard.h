@@ -75,7 +75,8 @@ class RecoveryGuard final : public Machine {
   /// Whether the instance may exchange statements with the peer. True if it is not guarded.
   bool is_open(InstanceId instance, PrincipalId peer) const;
   /// How many records were ever appended to its log; 0 if the instance is not guarded. Background
-  /// writes count once they are known to be durable, because a crash may lose them before.
+  /// writes count once they are known to be durable, because a crash may lose them before. Records
+  /// of starts that peers have not confirmed count only once they have.
   std::uint64_t records(InstanceId instance) const;
   /// For FrameHeader::records: that count, and the low bits of this start's token. A peer must not
   /// take the count for that of another start, which may be all that it remembers.
@@ -143,6 +144,7 @@ class RecoveryGuard final : public Machine {
   // This node's start (guard.cc).
   void add_object(const InstanceRoute& route);
   void begin_start(std::uint64_t token, Effects& effects);
+  void freeze_counts();
   void on_timer(TimerId timer, Effects& effects);
   void on_wake(Effects& effects);
   void on_backend_reply(RequestId request, Effects& effects);
@@ -170,6 +172,8 @@ class RecoveryGuard final : public Machine {
   recovery::RecordCounts record_counts() const;
   void read_log(const Recovered& recovered);
   void read_record(ByteView record);
+  void read_own(Reader& in);
+  void write_own(Writer& out) const;
   SharedBytes make_record(bool with_own, const PrincipalSet& peers) const;
   void write_changes(WriteMode mode, Effects& effects);
 
@@ -185,6 +189,8 @@ class RecoveryGuard final : public Machine {
 
   // Durable.
   Own own_{};
+  /// The counts of the unconfirmed objects, as they were before the first unconfirmed start.
+  recovery::RecordCounts frozen_{};
   SharedBytes history_state_{};
   std::map<PrincipalId, recovery::PeerMemory> peers_{};
   LogIndex last_record_{};

@@ -5,6 +5,7 @@
 //   record = format:u8 has_own:flag [Own] count:varint { peer:varint PeerMemory } [histories:bytes]
 //
 // A record holds what has changed; the one chunk of a snapshot is a record that holds everything.
+// The frozen counts are extra entries of Own::truncated, which earlier releases keep and ignore.
 #include <algorithm>
 
 #include "core/kernel/kernel_notes.h"
@@ -15,6 +16,8 @@ namespace {
 
 constexpr std::uint8_t guard_log_format = 1;
 constexpr std::uint64_t guard_records_per_snapshot = 64;
+/// Added to the number of an instance. The entry of guard_instance is the token of their start.
+constexpr std::uint16_t frozen_count_offset = 0x8000;
 constexpr unsigned stamp_token_bits = 20;
 constexpr std::uint64_t stamp_token_mask = (std::uint64_t{1} << stamp_token_bits) - 1;
 
@@ -175,7 +178,9 @@ bool RecoveryGuard::count_change(Guarded& guarded, const Persist& persist) {
 
 std::uint64_t RecoveryGuard::records(InstanceId instance) const {
   const Guarded* guarded = find(instance);
-  return guarded == nullptr ? 0 : appended(*guarded) - guarded->unsynced;
+  if (guarded == nullptr) return 0;
+  const auto frozen = frozen_.find(instance);
+  return frozen == frozen_.end() ? appended(*guarded) - guarded->unsynced : frozen->second;
 }
 
 std::uint64_t RecoveryGuard::appended(const Guarded& guarded) const {
@@ -212,11 +217,12 @@ void RecoveryGuard::read_log(const Recovered& recovered) {
 void RecoveryGuard::read_record(ByteView record) {
   if (record.empty()) {  // It was lost, and perhaps so was the progress of a backend's recovery.
     for (auto& [instance, request] : own_.recoveries) request.last_append_only = false;
+    frozen_.clear();
     return;
   }
   Reader in{record};
   const std::uint8_t format = in.u8();
-  if (in.flag()) own_ = read_message<Own>(in);
+  if (in.flag()) read_own(in);
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
     const PrincipalId peer{static_cast<std::uint32_t>(in.varint())};
     peers_[peer] = read_message<recovery::PeerMemory>(in);
@@ -225,11 +231,39 @@ void RecoveryGuard::read_record(ByteView record) {
   PARLEY_ASSERT(format == guard_log_format && in.finished() && "the guard's log does not decode");
 }
 
+void RecoveryGuard::read_own(Reader& in) {
+  own_ = read_message<Own>(in);
+  frozen_.clear();
+  const auto token = own_.truncated.find(guard_instance);
+  const bool keeps_entries = histories_ && histories_->has_earlier_rules();
+  if (token == own_.truncated.end() || !in.ok() || keeps_entries) return;
+  // An earlier release may have run since, and have told its peers of later records.
+  const bool is_current = token->second == own_.lineage.current().token;
+  const auto first = own_.truncated.lower_bound(InstanceId{frozen_count_offset});
+  for (auto each = first; is_current && each != token; ++each) {
+    const auto number = static_cast<std::uint16_t>(each->first.value - frozen_count_offset);
+    frozen_[InstanceId{number}] = each->second;
+  }
+  own_.truncated.erase(first, own_.truncated.end());
+}
+
+void RecoveryGuard::write_own(Writer& out) const {
+  if (frozen_.empty() || own_.truncated.size() + frozen_.size() >= limits::instances_count_max)
+    return write_message(out, own_);
+  Own stored = own_;
+  for (const auto& [instance, count] : frozen_) {
+    const auto number = static_cast<std::uint16_t>(instance.value + frozen_count_offset);
+    stored.truncated[InstanceId{number}] = count;
+  }
+  stored.truncated[guard_instance] = own_.lineage.current().token;
+  write_message(out, stored);
+}
+
 SharedBytes RecoveryGuard::make_record(bool with_own, const PrincipalSet& peers) const {
   return written([&](Writer& out) {
     out.u8(guard_log_format);
     out.flag(with_own);
-    if (with_own) write_message(out, own_);
+    if (with_own) write_own(out);
     out.varint(peers.size());
     peers.for_each([&](PrincipalId peer) {
       out.varint(peer.value);
@@ -268,6 +302,7 @@ void RecoveryGuard::encode(StateWriter& out) const {
     for (const std::uint64_t count : each.reported) out.varint(count);
   }
   recovery::as_record_counts.write(out, at_start_);
+  if (!frozen_.empty()) recovery::as_record_counts.write(out, frozen_);
   for (const PrincipalSet* peers : {&asked_, &wanted_, &confirming_, &peers_grown_}) {
     out.principals(*peers);
   }

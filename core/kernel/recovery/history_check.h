@@ -31,6 +31,8 @@ class HistoryCheck {
   virtual ~HistoryCheck() = default;
   virtual std::unique_ptr<HistoryCheck> clone() const = 0;
   virtual void encode(StateWriter& out) const = 0;
+  /// True only to replay a trace of release 0.3.0, or to simulate its faults.
+  virtual bool has_earlier_rules() const = 0;
 
   /// `token` is random and names this start. `stored` is the last result of `durable_state`.
   virtual void start(std::uint64_t token, ByteView stored, std::span<const ObjectView> objects) = 0;

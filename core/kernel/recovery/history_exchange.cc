@@ -42,7 +42,12 @@ PrincipalSet bystanders_of(const Tables& tables, const InstanceRoute& route) {
 
 std::unique_ptr<HistoryCheck> make_history_exchange(const Tables& tables, PrincipalId self,
                                                     Founding founding) {
-  return std::make_unique<HistoryExchange>(tables, self, founding);
+  return std::make_unique<HistoryExchange>(tables, self, founding, false);
+}
+
+std::unique_ptr<HistoryCheck> make_earlier_history_exchange(const Tables& tables, PrincipalId self,
+                                                            Founding founding) {
+  return std::make_unique<HistoryExchange>(tables, self, founding, true);
 }
 
 const HistoryExchange* HistoryExchange::of(const Node& node) {
@@ -114,6 +119,12 @@ void HistoryExchange::add_objects(std::span<const ObjectView> objects, bool is_r
   const bool is_change = is_running || tables_->deployment.revision > 0;
   const Founding founding =
       is_change && founding_ == Founding::Forbidden ? Founding::ByMajority : founding_;
+  const auto is_empty = [](const auto& stored) { return stored.second.stage == Stage::Empty; };
+  const auto is_older_data = [&](const ObjectView& view) {
+    return view.had_records && !stored_.contains(view.route->id);
+  };
+  const bool may_be_emptied = !has_earlier_rules_ && std::ranges::all_of(stored_, is_empty) &&
+                              std::ranges::none_of(objects, is_older_data);
   for (const ObjectView& view : objects) {
     const InstanceRoute& route = *view.route;
     const HistoryState implied{.stage = view.had_records ? Stage::Unidentified : Stage::Empty};
@@ -124,7 +135,8 @@ void HistoryExchange::add_objects(std::span<const ObjectView> objects, bool is_r
                                .proposal = own_.token,
                                .initial = route.membership->members,
                                .bystanders = bystanders_of(*tables_, route),
-                               .recovers = route.on_data_loss == OnDataLoss::Recover},
+                               .recovers = route.on_data_loss == OnDataLoss::Recover,
+                               .may_be_emptied = may_be_emptied},
         stored_.contains(route.id) ? stored_.at(route.id) : implied);
     if (std::ranges::count(tables_->deployment.founded, route.id) > 0)
       objects_.at(route.id).on_founded_before(founding_);
@@ -248,7 +260,7 @@ std::map<InstanceId, PrincipalId> HistoryExchange::advance(std::span<const Objec
     // The next start would take the record that an empty backend has appended for older data.
     const HistoryState& state = history.state();
     if (stored_.contains(instance) || state.stage == Stage::Identified || state.promised != 0 ||
-        (state.stage == Stage::Empty && view.has_records)) {
+        (state.stage == Stage::Empty && (view.has_records || !state.joined.empty()))) {
       stored_[instance] = state;
     }
   }

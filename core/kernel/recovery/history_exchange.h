@@ -16,8 +16,8 @@ namespace parley::histories {
 class HistoryExchange final : public HistoryCheck {
  public:
   /// `tables` outlives it.
-  HistoryExchange(const Tables& tables, PrincipalId self, Founding founding)
-      : tables_(&tables), self_(self), founding_(founding) {}
+  HistoryExchange(const Tables& tables, PrincipalId self, Founding founding, bool has_earlier_rules)
+      : tables_(&tables), self_(self), founding_(founding), has_earlier_rules_(has_earlier_rules) {}
 
   /// Null if the node compares no histories.
   static const HistoryExchange* of(const Node& node);
@@ -26,6 +26,7 @@ class HistoryExchange final : public HistoryCheck {
     return std::make_unique<HistoryExchange>(*this);
   }
   void encode(StateWriter& out) const override;
+  bool has_earlier_rules() const override { return has_earlier_rules_; }
   void start(std::uint64_t token, ByteView stored, std::span<const ObjectView> objects) override;
   bool admits(PrincipalId peer, const recovery::Announcement& announcement,
               recovery::Finding finding) override;
@@ -73,6 +74,7 @@ class HistoryExchange final : public HistoryCheck {
   const Tables* tables_;
   PrincipalId self_;
   Founding founding_;
+  bool has_earlier_rules_;
   std::map<InstanceId, ObjectHistory> objects_;
   std::map<InstanceId, HistoryState> stored_;
   /// Durable. Set once the node has run on after a loss: the objects that it had to give up.
@@ -91,5 +93,8 @@ class HistoryExchange final : public HistoryCheck {
 /// For Tables::make_history_check.
 std::unique_ptr<HistoryCheck> make_history_exchange(const Tables& tables, PrincipalId self,
                                                     Founding founding);
+/// The same, with HistoryCheck::has_earlier_rules.
+std::unique_ptr<HistoryCheck> make_earlier_history_exchange(const Tables& tables, PrincipalId self,
+                                                            Founding founding);
 
 }  // namespace parley::histories

@@ -33,8 +33,11 @@ std::optional<PrincipalId> ObjectHistory::advance(const HistoryCheck::ObjectView
   absent_ = peers.absent;
   is_unknown_ = at_stage(peers, Stage::Empty).size() == peers.reports.size();
   const HistoryState before = state_;
+  knowing_history_ = missing_witnesses_ = {};
+  if (setting_.may_be_emptied && state_.stage == Stage::Empty)
+    review_emptiness(peers, view.has_lost_data);
   const std::optional<PrincipalId> witness =
-      peers.settled ? join(peers, view.has_lost_data) : std::nullopt;
+      peers.settled && missing_witnesses_.empty() ? join(peers, view.has_lost_data) : std::nullopt;
   // A node that has lost data may have forgotten a history, or its part in an agreement.
   if (!view.has_lost_data && !witness && may_agree(peers)) {
     follow_ballots(peers);
@@ -62,11 +65,25 @@ std::optional<PrincipalId> ObjectHistory::advance(const HistoryCheck::ObjectView
   return witness;
 }
 
+/// An empty node that knows of a history remembers that, and reports it, by a `joined` that is not
+/// empty. Its peers then know that the cluster is not new.
+void ObjectHistory::review_emptiness(const Surroundings& peers, bool has_lost_data) {
+  if (!has_lost_data) missing_witnesses_ = find_missing_witnesses(peers);
+  if (peers.settled && !missing_witnesses_.empty())
+    state_.joined |= at_stage(peers, Stage::Identified);
+  if (has_lost_data && setting_.founding == Founding::Forbidden)
+    state_.joined.insert(setting_.self);
+  knowing_history_ = reporting(peers, [](const ObjectReport& each) {
+    return each.state.stage == Stage::Empty && !each.state.joined.empty();
+  });
+  if (!state_.joined.empty()) knowing_history_.insert(setting_.self);
+}
+
 /// Enters the history that the peers know, if there is one.
 std::optional<PrincipalId> ObjectHistory::join(const Surroundings& peers, bool has_lost_data) {
   const bool was_empty = state_.stage == Stage::Empty;
   if (const std::optional<std::uint64_t> id = prevailing_id(peers)) {
-    state_ = {.stage = Stage::Identified, .id = *id, .joined = state_.joined};
+    identify(*id);
   } else if (was_empty && at_stage(peers, Stage::Identified).empty()) {
     const PrincipalSet holders = at_stage(peers, Stage::Unidentified) | peers.legacy_with_data;
     // A node of an earlier release cannot agree on an id, so the history begins without one.
@@ -81,6 +98,13 @@ std::optional<PrincipalId> ObjectHistory::join(const Surroundings& peers, bool h
   }
   const std::optional<PrincipalId> witness = learn_joined(peers);
   return was_empty ? witness : std::nullopt;
+}
+
+/// What an empty node remembers may be of another history.
+void ObjectHistory::identify(std::uint64_t id) {
+  state_ = {.stage = Stage::Identified,
+            .id = id,
+            .joined = state_.stage == Stage::Empty ? PrincipalSet{} : state_.joined};
 }
 
 /// For a node without an id: the one that more peers hold than any other.
@@ -100,8 +124,27 @@ std::optional<std::uint64_t> ObjectHistory::prevailing_id(const Surroundings& pe
   return (most->second & trusted).empty() ? std::nullopt : std::optional{most->first};
 }
 
+/// Each member that counted a vote of this node has recorded it as joined. The node is new only if
+/// no quorum can be formed of itself and of the members that have not answered.
+PrincipalSet ObjectHistory::find_missing_witnesses(const Surroundings& peers) const {
+  const PrincipalSet& members = setting_.initial;
+  const PrincipalSet silent = members - reporting(peers, [](const auto&) { return true; }) -
+                              peers.confirming - PrincipalSet{setting_.self};
+  // After a change of members, the silent ones may never return.
+  const PrincipalSet settling = reporting(peers, [&](const ObjectReport& each) {
+    return each.state.joined.contains(setting_.self) || each.epoch > members_->epoch.value;
+  });
+  // A promise shows that the directory is as old as the history.
+  const bool is_known = !members.contains(setting_.self) || state_.promised != 0 ||
+                        !(settling - peers.foreign).empty();
+  const bool waits =
+      !is_known && prevailing_id(peers) && silent.size() + 1 >= majority(members.size());
+  return waits ? silent : PrincipalSet{};
+}
+
 /// Merges what the peers of this history know. Returns one that counts this node as joined.
 std::optional<PrincipalId> ObjectHistory::learn_joined(const Surroundings& peers) {
+  if (state_.stage == Stage::Empty) return std::nullopt;
   std::optional<PrincipalId> witness;
   (at_stage(peers, state_.stage) - peers.foreign).for_each([&](PrincipalId peer) {
     const HistoryState& theirs = peers.reports.at(peer).state;
@@ -118,6 +161,7 @@ bool ObjectHistory::may_agree(const Surroundings& peers) const {
     return each.state.stage > state_.stage || each.epoch > members_->epoch.value;
   });
   if (!(ahead - peers.foreign).empty()) return false;
+  if (!knowing_history_.empty() && setting_.founding != Founding::Forced) return false;
   return state_.stage == Stage::Unidentified ||
          (setting_.founding != Founding::Forbidden && peers.legacy_with_data.empty());
 }
@@ -179,7 +223,7 @@ void ObjectHistory::lead_ballot(const Surroundings& peers) {
     state_.accepted = state_.promised;
   }
   if (is_quorum(at_ballot(&HistoryState::accepted) | PrincipalSet{self})) {
-    state_ = {.stage = Stage::Identified, .id = state_.id, .joined = state_.joined};
+    identify(state_.id);
   }
 }
 

@@ -37,6 +37,8 @@ class ObjectHistory {
     PrincipalSet initial{};      ///< The members in the deployment file.
     PrincipalSet bystanders{};   ///< Hosts that do not count when a history is founded.
     bool recovers = false;       ///< The backend can restore lost data.
+    /// The directory had no history at all, so the node may be new or may have lost its disk.
+    bool may_be_emptied = false;
   };
 
   ObjectHistory(Setting setting, HistoryState state)
@@ -70,6 +72,10 @@ class ObjectHistory {
   }
   /// The hosts that have answered, including this node.
   const PrincipalSet& answered() const { return answered_; }
+  /// The empty nodes that know of an earlier history. They keep the others from founding one.
+  const PrincipalSet& knowing_history() const { return knowing_history_; }
+  /// Unless it is empty, the node waits to hear from these members that it has never voted.
+  const PrincipalSet& missing_witnesses() const { return missing_witnesses_; }
   /// Whether the object is being added to a running cluster, and too few nodes have it yet.
   bool awaits_rollout() const {
     return state_.stage == Stage::Empty && is_unknown_ && !absent_.empty() &&
@@ -79,6 +85,9 @@ class ObjectHistory {
  private:
   std::optional<PrincipalId> join(const Surroundings& peers, bool has_lost_data);
   std::optional<std::uint64_t> prevailing_id(const Surroundings& peers) const;
+  void review_emptiness(const Surroundings& peers, bool has_lost_data);
+  void identify(std::uint64_t id);
+  PrincipalSet find_missing_witnesses(const Surroundings& peers) const;
   std::optional<PrincipalId> learn_joined(const Surroundings& peers);
   bool may_agree(const Surroundings& peers) const;
   bool is_quorum(const PrincipalSet& nodes) const;
@@ -93,6 +102,8 @@ class ObjectHistory {
   PrincipalSet electorate_;
   PrincipalSet answered_;
   PrincipalSet absent_;
+  PrincipalSet knowing_history_;
+  PrincipalSet missing_witnesses_;
   bool is_unknown_ = true;        ///< No peer reports a history.
   std::uint64_t idle_ticks_ = 0;  ///< Since the state last changed.
   bool needs_all_founders_ = false;

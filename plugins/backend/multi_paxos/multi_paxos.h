@@ -336,6 +336,8 @@ class MultiPaxos final : public Machine,
   void on_recovery_answer(PrincipalId issuer, RecoveryAnswer message, Effects& effects);
   void restore_from_all(Effects& effects);
   std::optional<RecoveryRound> complete_round() const;
+  bool may_miss_commit(const RecoveryRound& round, const RecoveryAnswer& latest,
+                       std::size_t lost) const;
   void lower_floor(Effects& effects);
   void restore(Ballot promised, Position floor, Effects& effects);
   void finish_recovery(Effects& effects);

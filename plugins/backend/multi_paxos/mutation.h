@@ -42,6 +42,7 @@ enum class Mutation {
   RecoveryAfterQuorumLoss,  ///< Recovery ends although a quorum lost its data.
   RecoveryInOneRound,       ///< Recovery does not ask again after another member lost data.
   RecoveryLowersAnyFloor,   ///< A floor is lowered although a quorum lost its data.
+  RecoveryTrustsTornLog,    ///< A torn log counts as whole although another member lost its disk.
   RecoveryIgnoresFork,      ///< A returning member lets a forked history replace its own.
   RecoveryJoinsAnyLog,      ///< A gap is filled with entries whose ballots are not compared.
   RecoveryTrustsLostEnd,    ///< A damaged log counts as whole although its last record is lost.

@@ -11,7 +11,8 @@
 // - Every other member answers. Each ballot and entry that the member took part in is on the disk
 //   of its proposer when that answers, or the proposer lost the entry in a crash and never
 //   committed it. The maximum of the answers therefore covers them. This needs no leader, and is
-//   how a cluster comes back when a power failure tore the last append of every member.
+//   how a cluster comes back when a power failure tore the last append of every member. If
+//   another member has lost more, the torn ones count as lost too (may_miss_commit).
 //
 // The only copy of the floor's entry may be lost before the member has fetched it. The member
 // therefore keeps asking, and lowers its floor to the latest log that exists as long as fewer
@@ -169,7 +170,7 @@ std::optional<MultiPaxos::RecoveryRound> MultiPaxos::complete_round() const {
   // A committed entry may have been on the lost disks alone.
   const bool self_lost = has_lost_log() && latest.members.contains(self_);
   const std::size_t lost = round.lost.size() + (self_lost ? 1 : 0);
-  round.quorum_lost = lost >= latest.quorum;
+  round.quorum_lost = lost >= latest.quorum || may_miss_commit(round, latest, lost);
   // Half of the members and one added node are a quorum. If that half has lost its data, only the
   // added node may know of the change, and it can be any host.
   if (!round.quorum_lost && 2 * lost == latest.members.size() && !silent_hosts.empty())
@@ -179,6 +180,28 @@ std::optional<MultiPaxos::RecoveryRound> MultiPaxos::complete_round() const {
   round.is_stable = round.lost.empty() || round.lost == recovery_->lost_before ||
                     mutated(Mutation::RecoveryInOneRound);
   return round;
+}
+
+/// Whether an entry may have been committed by the `lost` members together with members whose last
+/// append is missing. Nobody can tell a torn append from one that was synced and then damaged.
+bool MultiPaxos::may_miss_commit(const RecoveryRound& round, const RecoveryAnswer& latest,
+                                 std::size_t lost) const {
+  if (lost == 0 || mutated(Mutation::RecoveryTrustsTornLog)) return false;
+  std::size_t torn = !has_lost_log() && latest.members.contains(self_) ? 1 : 0;
+  bool has_intact_leader = false;
+  for (const auto& [issuer, answer] : recovery_->answers) {
+    if (answer.round != recovery_->round || !latest.members.contains(issuer)) continue;
+    const bool is_behind = answer.floor > answer.last;
+    if (!round.lost.contains(issuer) && (answer.abstains || (is_behind && recovery_->restored)))
+      ++torn;
+    has_intact_leader = has_intact_leader ||
+                        (!answer.abstains && !is_behind && owner_of(answer.last.time) == issuer &&
+                         answer.last.time >= std::max({round.promised, promised_, Ballot{1}}));
+  }
+  // The latest leader has every commit. A later one would have needed two appends of one torn
+  // member, its promise and its entry, unless the two quorums can meet in lost members alone.
+  if (has_intact_leader && 2 * lost + torn < 2 * latest.quorum) return false;
+  return lost + torn >= latest.quorum;
 }
 
 void MultiPaxos::restore_from_all(Effects& effects) {

@@ -11,7 +11,8 @@ namespace parley {
 /// two are the same, the store is renewed.
 inline SimulatedDeployment changing_cluster(std::vector<std::string> names,
                                             SimulateOptions options = {},
-                                            HandoverMutation mutation = {}) {
+                                            HandoverMutation mutation = {},
+                                            const std::filesystem::path& backend = {}) {
   for (std::string& name : names) name.insert(0, source_root() + "/tests/sim/").append(".toml");
   if (names.size() > 1) {
     changes::ChangeFiles files{
@@ -23,7 +24,7 @@ inline SimulatedDeployment changing_cluster(std::vector<std::string> names,
     if (names[0] == names[1]) files.renews = {"kv"};
     options.changes = std::make_shared<changes::ChangeFiles>(files);
   }
-  return SimulatedDeployment{names.front(), {}, options};
+  return SimulatedDeployment{names.front(), backend, options};
 }
 
 }  // namespace parley

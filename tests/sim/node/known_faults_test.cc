@@ -21,6 +21,7 @@ struct KnownFault {
   /// It brings back a fault that is fixed. None: the fault is still in the product.
   OperatorMutation mutation = OperatorMutation::None;
   std::uint32_t every_ticks = 6'000;
+  std::string paxos_mutation{};  ///< In place of `mutation`: one of multi_paxos.
 };
 
 std::vector<KnownFault> known_faults() {
@@ -63,12 +64,22 @@ std::vector<KnownFault> known_faults() {
        {store},
        {BeyondMinority, LongAbsence},
        "^agreement",
-       {"stays away", "keeps 0 of", "shows damage", "voting again"}},
+       {"stays away", "keeps 0 of", "shows damage", "voting again"},
+       OperatorMutation::None,
+       6'000,
+       "RecoveryTrustsTornLog"},
       {"restarts_hide_rollback",
        {"apply/program"},
        {RolledBack, CrashRestart, Partition},
        "votes with a damaged disk",
-       {}},
+       {},
+       OperatorMutation::EarlierGuard},
+      {"empty_nodes_found_beside_known_loss",
+       {store},
+       {BeyondMinority},
+       "^one_history",
+       {"shows damage"},
+       OperatorMutation::EarlierGuard},
       {"second_cluster_shares_backup",
        {"node/three"},
        {RestoreDrill},
@@ -99,7 +110,11 @@ TEST_P(KnownFaultTest, IsFound) {
                           .operator_mutation = fault.mutation,
                           .properties = false,
                           .keeps_log = true};
-  const SimulatedDeployment lab = changing_cluster(fault.deployments, options);
+  const std::string module =
+      fault.paxos_mutation.empty()
+          ? ""
+          : build_root() + "/tests/mutations/" + fault.paxos_mutation + "/multi_paxos.so";
+  const SimulatedDeployment lab = changing_cluster(fault.deployments, options, {}, module);
   Plan plan{.hurt_ticks = 10'000, .progress_ticks = 30'000, .swarm = false};
   plan.workloads = {{.asking = Asking::Call, .object = "kv", .methods = {}, .clients = 2}};
   for (const FaultClass each : fault.faults)
@@ -110,7 +125,8 @@ TEST_P(KnownFaultTest, IsFound) {
   while (seed <= seeds_max && !shows(lab.simulator->run(plan, seed), fault)) ++seed;
   ASSERT_LE(seed, seeds_max);
   std::cout << fault.name << ": found at seed " << seed << '\n';
-  if (std::exchange(options.operator_mutation, {}) == OperatorMutation::None) return;
+  if (std::exchange(options.operator_mutation, {}) == OperatorMutation::None && module.empty())
+    return;
   const SimulatedDeployment fixed = changing_cluster(fault.deployments, options);
   for (seed = std::max<std::uint64_t>(seed, 20); seed > 0; --seed) {
     const RunReport run = fixed.simulator->run(plan, seed);

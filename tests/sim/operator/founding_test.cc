@@ -16,8 +16,8 @@ constexpr std::optional<Founding> old_release;
 /// Nodes are given by their digits, as in "13" for r1 and r3.
 class Cluster final : private WorldObserver {
  public:
-  explicit Cluster(const std::string& name, std::uint64_t seed = 1)
-      : lab_(name + ".toml", {}, {.ideal = true}),
+  explicit Cluster(const std::string& name, std::uint64_t seed = 1, OperatorMutation mutation = {})
+      : lab_(name + ".toml", {}, {.ideal = true, .operator_mutation = mutation}),
         world_(
             {.nodes_count = static_cast<std::uint32_t>(tables_.deployment.principals.size()),
              .seed = seed,
@@ -94,11 +94,49 @@ TEST(FoundingTest, ANodeJoinsAnExistingHistoryWhateverItsRule) {
   for (const Founding founding : {Founding::ByMajority, Founding::Forced, Founding::Forbidden}) {
     Cluster cluster{"kv_multi_paxos_3"};
     cluster.start("12");
-    cluster.stop("1");
     cluster.start("3", founding);
-    EXPECT_EQ(cluster.voters(), "23");
+    EXPECT_EQ(cluster.voters(), "123");
     EXPECT_EQ(cluster.history('3'), cluster.history('2'));
   }
+}
+
+TEST(FoundingTest, AnEmptyMemberThatNoRunningPeerRemembersWaitsForTheAbsentOne) {
+  for (const auto mutation : {OperatorMutation::None, OperatorMutation::EarlierGuard}) {
+    Cluster cluster{"kv_multi_paxos_3", 1, mutation};
+    cluster.start("12");
+    cluster.stop("2");
+    cluster.start("3");
+    cluster.stop("1");
+    cluster.disk('3') = Disk{};
+    cluster.start("23");
+    EXPECT_EQ(cluster.voters(), mutation == OperatorMutation::None ? "2" : "23");
+  }
+}
+
+TEST(FoundingTest, ALateMemberVotesOnceTheAbsentOneHasAnswered) {
+  Cluster cluster{"kv_multi_paxos_3"};
+  cluster.start("12");
+  cluster.stop("1");
+  cluster.start("3");
+  EXPECT_EQ(cluster.exchange('3').find(kv)->missing_witnesses(), PrincipalSet{PrincipalId{0}});
+  // It remembers that the cluster is not new.
+  cluster.disk('2') = Disk{};
+  cluster.start("23");
+  EXPECT_EQ(cluster.voters(), "");
+  cluster.start("1");
+  EXPECT_EQ(cluster.voters(), "123");
+}
+
+TEST(FoundingTest, ANodeThatHasLostAHistoryKeepsEmptyNodesFromFoundingAnother) {
+  Cluster cluster{"kv_multi_paxos_3"};
+  cluster.start("123");
+  cluster.disk('1') = cluster.disk('2') = Disk{};
+  cluster.disk('3') = cluster.disk('3').with_store_as_of(0, DataLoss::Unbounded);
+  cluster.start("3", Founding::Forbidden);
+  cluster.start("123");  // Its store shows no damage any more.
+  EXPECT_EQ(cluster.voters(), "");
+  cluster.start("12", Founding::Forced);
+  EXPECT_EQ(cluster.voters(), "123");
 }
 
 TEST(FoundingTest, APeerThatNeverMetAnEmptiedNodeStillKnowsThatItHadData) {

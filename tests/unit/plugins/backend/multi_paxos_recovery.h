@@ -156,23 +156,49 @@ inline bool stops_at_quorum_loss(Member& member) {
   return !member.votes_for(Member::ballot(9, 1), {});
 }
 
+/// The answer of member 1 if it is intact and was the last to be elected.
+inline RecoveryAnswer of_last_leader(std::uint64_t round) {
+  return {.round = round, .promised = Member::ballot(3, 1), .last = {Member::ballot(3, 1), 1}};
+}
+
 inline bool asks_again_after_another_loss(Member& member) {
   member.lose_data(true);
   for (std::uint64_t round = 1; round <= 2; ++round) {
-    member.answer(1, {.round = round});
+    member.answer(1, of_last_leader(round));
     member.answer(2, {.round = round, .lost_episode = 5, .abstains = true});
-    if (member.votes_for(Member::ballot(8 + round, 1), {}) != (round == 2)) return false;
+    if (member.votes_for(Member::ballot(8 + round, 1), of_last_leader(round).last) != (round == 2))
+      return false;
   }
   return true;
 }
 
-/// Member 1 loses the only copy of the floor's entry before the member has fetched it.
+/// One of the member and member 2 has lost its disk, and the other its last append. Member 1 is
+/// intact, but has only followed member 2, or has run for leader since without being elected.
+inline bool distrusts_torn_log_after_a_loss(Member& member) {
+  const Position followed{Member::ballot(3, 2), 4};
+  for (const bool is_torn : {true, false}) {
+    for (const Ballot promised : {followed.time, Member::ballot(4, 1)}) {
+      member.restart({});
+      member.lose_data(is_torn);
+      for (std::uint64_t round = 1; round <= 3; ++round) {
+        member.answer(1, {.round = round, .promised = promised, .last = followed});
+        member.answer(2, {.round = round, .lost_episode = is_torn ? 5U : 0U, .abstains = true});
+      }
+      if (member.votes_for(Member::ballot(9, 1), followed)) return false;
+    }
+  }
+  return true;
+}
+
+/// Member 1 loses the only copy of the floor's entry before the member has fetched it, either with
+/// its last append or with its disk.
 inline bool votes_below_floor(Member& member, bool last_append_only) {
-  member.lose_data(last_append_only);
+  member.lose_data(true);
   member.answer(1, {.promised = Member::ballot(3, 1), .last = {Member::ballot(3, 1), 5}});
   member.answer(2, {.promised = Member::ballot(3, 1), .last = {Member::ballot(3, 1), 4}});
   for (std::uint64_t round = 1; round <= 4; ++round) {
-    member.answer(1, {.round = round, .lost_episode = 5});
+    member.answer(1,
+                  {.round = round, .lost_episode = last_append_only ? 0U : 5U, .abstains = true});
     member.answer(2, {.round = round, .last = {Member::ballot(3, 1), 4}});
   }
   return !member.votes_for(Member::ballot(8, 2), {Member::ballot(3, 1), 3}) &&
@@ -223,7 +249,7 @@ inline bool votes_after_repair(Member& member, const Recovered& damaged,
                                            [&](Writer& out) { write_entries(out, offered); });
   member.receive(1, RepairPart{.offer = 1, .last = true, .bytes = offer});
   for (std::uint64_t round = 1; round <= 3; ++round) {
-    member.answer(1, {.round = round});
+    member.answer(1, of_last_leader(round));
     member.answer(2, {.round = round, .lost_episode = 5, .abstains = true});
   }
   return member.votes_for(Member::ballot(9, 1), {Member::ballot(8, 1), 1});
@@ -255,6 +281,7 @@ inline constexpr std::array all = {
     Rule{"recovery_promise_is_no_vote", restored_promise_is_no_vote},
     Rule{"recovery_stops_at_quorum_loss", stops_at_quorum_loss},
     Rule{"recovery_asks_again_after_another_loss", asks_again_after_another_loss},
+    Rule{"recovery_distrusts_torn_log_after_a_loss", distrusts_torn_log_after_a_loss},
     Rule{"recovery_lowers_unreachable_floor", lowers_unreachable_floor},
     Rule{"recovery_keeps_floor_at_quorum_loss", keeps_floor_at_quorum_loss},
     Rule{"recovery_barrier_commits_without_it", leader_commits_without_it},
