@@ -93,15 +93,15 @@ campaign_operator() {
 # of the seeds in percent, its first deployment, and those that it applies. Applying the first one
 # again renews the store. The rows get different seeds.
 readonly node_rows=(
-  "4 node/three node/chain node/replaced node/three"
-  "20 apply/multi_paxos apply/multi_paxos"
-  "8 apply/multi_paxos apply/five_members apply/other_members"
-  "18 apply/chain apply/multi_paxos"
-  "18 apply/primary_backup apply/chain"
-  "18 apply/vertical_paxos apply/primary_backup"
-  "10 apply/program apply/program"
-  "2 apply/pbft apply/pbft"
-  "2 apply/hotstuff apply/hotstuff")
+  "2 node/three node/chain node/replaced node/three"
+  "30 apply/multi_paxos apply/multi_paxos"
+  "6 apply/multi_paxos apply/five_members apply/other_members"
+  "17 apply/chain apply/multi_paxos"
+  "17 apply/primary_backup apply/chain"
+  "17 apply/vertical_paxos apply/primary_backup"
+  "9 apply/program apply/program"
+  "1 apply/pbft apply/pbft"
+  "1 apply/hotstuff apply/hotstuff")
 
 campaign_nodes() {
   local status=0
@@ -114,23 +114,27 @@ campaign_nodes() {
 # simulate_node_rows SEEDS: prints each row, followed by its violations and their commands.
 simulate_node_rows() {
   local report=build/nodes.json first=${PARLEY_FIRST_SEED:-1} status=0
-  local row share from applied name seeds plan options
+  local row share from applied name seeds plan options began
   printf '%-22s %-52s %6s %8s %8s %10s\n' from to seeds seconds excused violations
   for row in "${node_rows[@]}"; do
     read -r share from applied <<<"$row"
     seeds=$((($1 * share + 99) / 100))
     plan=build/nodes_${from/\//_}.toml
-    sed "s|^deployment = .*|deployment = \"../tests/sim/$from.toml\"|" \
+    # An excused run lasts until its deadline, so a short one saves much time.
+    sed -e "s|^deployment = .*|deployment = \"../tests/sim/$from.toml\"|" \
+      -e 's/^hurt_ticks = .*/hurt_ticks = 5000\nexpect = { progress_after_heal_ticks = 30000 }/' \
+      -e 's/ticks = \[0, 10000\]/ticks = [0, 5000]/' \
       tests/sim/node/plan.toml >"$plan"
     # The operator's script empties more disks in a run than a Byzantine backend tolerates.
     [[ ! $from =~ pbft|hotstuff ]] || sed -i 's/^operator = true/operator = false/' "$plan"
     options=(--first "$first" --seeds "$seeds" -d build/plugins -d build/fixtures/object_table)
     for name in $applied; do options+=(--apply "tests/sim/$name.toml"); done
     [[ $from != "$applied" ]] || options+=(--renew kv)
+    began=$SECONDS
     build/bin/parley simulate "$plan" "${options[@]}" --no-digest \
       --jobs "${PARLEY_JOBS:-$(nproc)}" --json >"$report" || status=1
     printf '%-22s %-52s %6s %8s %8s %10s\n' "$from" "$applied" "$(number_in "$report" runs)" \
-      "$(($(number_in "$report" elapsed_ms) / 1000))" "$(excused_in "$report")" \
+      "$((SECONDS - began))" "$(excused_in "$report")" \
       "$(grep -c '"command":' "$report" || true)"
     grep -E '"(invariant|message|command)":' "$report" || true
     first=$((first + seeds))
