@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/revision/cluster_identity.h"
 
+#include "apps/control/revision/checked_record.h"
+
 namespace parley::revision {
 namespace {
 
@@ -31,21 +33,11 @@ Kinship compare_ids(const HistoryIds& left, const HistoryIds& right) {
 }
 
 HistoryIds read_history_ids(const FilePath& directory) {
-  const Result<std::string> text = (directory / history_ids_file).read();
-  if (!text) return {};
-  Reader in{view_of(*text)};
-  const std::uint64_t checksum = in.u64();
-  const ByteView body = in.rest();
-  if (fingerprint(body) != checksum) return {};
-  return decode_fields<HistoryIds>(body).value_or(HistoryIds{});
+  return read_checked_record<HistoryIds>(directory / history_ids_file).value_or(HistoryIds{});
 }
 
 Status write_history_ids(const FilePath& directory, const HistoryIds& ids) {
-  const Bytes body = encode_fields(ids);
-  return (directory / history_ids_file).replace(written([&](Writer& out) {
-    out.u64(fingerprint(body));
-    out.raw(body);
-  }));
+  return write_checked_record(directory / history_ids_file, ids);
 }
 
 }  // namespace parley::revision

@@ -61,12 +61,13 @@ Status keep_document(const FilePath& directory, const std::string& content) {
                                   : (directory / kept_document_file).replace(view_of(content));
 }
 
-std::optional<std::string> document_in_place_of(const ClusterRecord& of_file,
+std::optional<std::string> document_in_place_of(const std::optional<ClusterRecord>& of_file,
                                                 const FilePath& directory) {
   const Result<std::string> kept = (directory / kept_document_file).read();
   // A directory that never joined a history may have been made from a wrong file.
   if (revision::read_history_ids(directory).empty()) return read_fetched_document(directory);
-  return kept && !check_directory(directory, of_file) ? std::optional{*kept} : std::nullopt;
+  const bool fits = of_file && check_directory(directory, *of_file);
+  return kept && !fits ? std::optional{*kept} : std::nullopt;
 }
 
 Result<Founding> founding_rule(bool allows_founding, bool is_forced) {

@@ -18,8 +18,9 @@ Result<revision::SharedRevision> revision_to_start(const std::vector<FilePath>& 
 /// Until its first revision, a node keeps the document that it runs. It starts from that if its
 /// file has been edited for an apply, and no longer fits its data.
 Status keep_document(const FilePath& directory, const std::string& content);
-/// Nullopt if `of_file` fits the directory, or if no document is kept.
-std::optional<std::string> document_in_place_of(const ClusterRecord& of_file,
+/// Nullopt if `of_file` fits the directory, or if no document is kept. `of_file` is nullopt if the
+/// node cannot run its file at all.
+std::optional<std::string> document_in_place_of(const std::optional<ClusterRecord>& of_file,
                                                 const FilePath& directory);
 
 Result<Founding> founding_rule(bool allows_founding, bool is_forced);

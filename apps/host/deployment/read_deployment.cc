@@ -198,6 +198,12 @@ DeploymentReading read_deployment(const fs::path& file, const PluginSchemas& plu
   return read_deployment(SourceText{file.string(), std::move(*text)}, plugins, options);
 }
 
+std::optional<std::string> configured_path(const fs::path& file, const TomlValue& value) {
+  const PluginSchemas none;
+  Reading reading{.plugins = none, .options = {}, .file = {}, .directory = file.parent_path()};
+  return decode_path(reading, "", value);
+}
+
 Deployment configured_directories(const fs::path& file) {
   Diagnostics ignored;
   const TomlValue tree =
@@ -208,9 +214,7 @@ Deployment configured_directories(const fs::path& file) {
   Deployment found;
   if (entry == nullptr || entry->value.kind != TomlValue::Kind::String || principals == nullptr)
     return found;
-  const PluginSchemas none;
-  Reading reading{.plugins = none, .options = {}, .file = {}, .directory = file.parent_path()};
-  if (const auto path = decode_path(reading, "data_dir", entry->value)) found.data_dir = *path;
+  if (const auto path = configured_path(file, entry->value)) found.data_dir = *path;
   for (const TomlEntry& each : principals->value.entries)
     found.principals.emplace_back().name = each.key;
   return found;
@@ -224,12 +228,9 @@ std::vector<fs::path> configured_plugin_directories(const fs::path& file) {
   const TomlEntry* entry = plugins == nullptr ? nullptr : plugins->value.find("directories");
   std::vector<fs::path> directories;
   if (entry == nullptr) return directories;
-  const PluginSchemas none;
-  Reading reading{.plugins = none, .options = {}, .file = {}, .directory = file.parent_path()};
   for (const TomlValue& item : entry->value.items) {
     if (item.kind != TomlValue::Kind::String) continue;
-    if (const auto path = decode_path(reading, "directories", item))
-      directories.emplace_back(*path);
+    if (const auto path = configured_path(file, item)) directories.emplace_back(*path);
   }
   return directories;
 }

@@ -93,6 +93,10 @@ std::vector<std::filesystem::path> configured_plugin_directories(const std::file
 /// Only `data_dir` and the names of the principals, whatever errors the rest of the file has.
 Deployment configured_directories(const std::filesystem::path& file);
 
+/// What a path in that file stands for. Nullopt if it names a variable that is not set.
+std::optional<std::string> configured_path(const std::filesystem::path& file,
+                                           const TomlValue& value);
+
 /// Letters, digits, '_' and '-', at most 63, not beginning with '-': names also
 /// become folders.
 bool valid_name(std::string_view name);

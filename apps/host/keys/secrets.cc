@@ -43,8 +43,9 @@ bool verifies_password(std::string_view verifier, std::string_view password) {
 }
 
 Result<Password> password_of(const RespSettings& resp) {
-  if (resp.auth_file.empty() || resp.password_verifier.empty()) {
-    Result<std::string> text = read_password_file(resp.auth_file);
+  Result<std::string> text = read_password_file(resp.auth_file);
+  if (resp.auth_file.empty() || resp.password_verifier.empty() ||
+      (text && verifies_password(resp.password_verifier, *text))) {
     if (!text) return text.error();
     return Password{std::move(*text)};
   }

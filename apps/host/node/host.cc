@@ -101,16 +101,16 @@ struct Host::State {
   }
 
   /// For the nodes' threads. Empty if the process cannot restart.
-  std::function<void(std::string)> restart_from_nodes() {
+  Task restart_from_nodes() {
     if (!options.can_restart || !options.reload.reread) return {};
-    return [this](const std::string& hash) { loop.post([this, hash] { restart(hash); }); };
+    return [this] { loop.post([this] { restart(); }); };
   }
 
   /// A restart reads the file again, which must not end the process or apply an unfinished edit.
-  void restart(const std::string& config_hash) {
+  void restart() {
     const std::string& name = options.tables->deployment.name;
     const Result<RereadDeployment> read = options.reload.reread();
-    if (!read || read->config_hash != config_hash) {
+    if (!read || read->has_edits) {
       return log_warning(name, "the rebuild of a replica waits, because " + options.reload.file +
                                    " has changed; reload it, undo the change or restart the node");
     }
@@ -202,7 +202,7 @@ Status Host::run() {
   }
   for (auto& [id, node] : state_->nodes) node->start();
   if (reloads) {
-    state_->reloader.watch_keys();
+    state_->reloader.start();
     if (owns_process) mask_hangup(SIG_UNBLOCK);
   }
   if (!state_->nodes.empty()) state_->loop.run();

@@ -115,11 +115,10 @@ Status NodeRuntime::open_control() {
     revisions = std::make_shared<revision::RevisionService>(revision::RevisionService::Parts{
         loop_, *setup_.host_loop, *setup_.revisions, setup_.reload});
   }
-  const Task restart = [this] { setup_.restart(process_.config_hash); };
   environment_ = std::make_unique<HostEnvironment>(HostEnvironment::Parts{
       loop_, objects_->service(), *driver_, *links_, *stores_, *calls_, local_file(directory()),
       revisions, [this](dashboard::NodeReport& report) { reporter_->add_port_facts(report); },
-      setup_.restart ? restart : Task{}});
+      setup_.restart});
   control_ = std::make_unique<NodeControl>(*environment_);
   calls_->attach(control_->codes());
   driver_->attach(*control_);
@@ -141,7 +140,8 @@ Status NodeRuntime::open_http() {
           return serve_reload(request, std::move(respond));
         }
         if (control_->revisions() != nullptr && request.path.starts_with("/revision")) {
-          return serve_revision(*control_->revisions(), *environment_, request, respond);
+          return serve_revision(*control_->revisions(), *setup_.revisions, *environment_, request,
+                                respond);
         }
         service_->handle_trusted(request, std::move(respond));
       });

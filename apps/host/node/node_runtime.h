@@ -48,7 +48,7 @@ class NodeRuntime {
     /// From the node's thread: asks the process to reload. Empty: it cannot.
     std::function<void(ReloadRequest, Reloader::Done)> reload{};
     /// Likewise: asks the process to stop its nodes and to start them again.
-    std::function<void(std::string config_hash)> restart{};
+    Task restart{};
     Founding founding = Founding::ByMajority;
     revision::RevisionSource* revisions = nullptr;  ///< As in ReloadSource. It needs `reload`,
     EventLoop* host_loop = nullptr;                 ///< and this loop.

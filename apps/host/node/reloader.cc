@@ -109,7 +109,11 @@ std::map<PrincipalId, NodeRuntime*> Reloader::nodes_in(const Tables& tables) con
   return found;
 }
 
-void Reloader::watch_keys() {
+void Reloader::start() {
+  for (const auto& [id, node] : nodes_) {
+    if (source_.was_refused)
+      node->post([runtime = node.get()] { runtime->count_refused_reload(); });
+  }
   key_timer_.start_after(key_poll_interval);
 }
 

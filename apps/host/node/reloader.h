@@ -31,6 +31,7 @@ struct RereadDeployment {
   Deployment deployment;
   std::unique_ptr<const Catalogue> catalogue;  ///< Includes every plugin that was loaded before.
   std::string config_hash;
+  bool has_edits = false;  ///< A restart would change what the nodes run.
 };
 
 struct ReloadSource {
@@ -42,6 +43,7 @@ struct ReloadSource {
   /// Hears of each version that the nodes have taken. May be empty.
   std::function<void(const std::shared_ptr<const Tables>& tables)> applied{};
   revision::RevisionSource* revisions = nullptr;  ///< Null: the process takes no part in changes.
+  bool was_refused = false;  ///< The nodes have started without the edits of the file.
 };
 
 struct ReloadRequest {
@@ -68,7 +70,7 @@ class Reloader {
   Reloader(EventLoop& loop, const Nodes& nodes, std::shared_ptr<const Tables> tables,
            ReloadSource source);
 
-  void watch_keys();
+  void start();
   /// Calls `done` on the loop once every node has taken the result. Requests take turns.
   void reload(const ReloadRequest& request, Done done);
   /// Refuses all later reloads.

@@ -3,13 +3,14 @@
 // What `parley plan` and `parley apply` exchange with a node, over its administration socket only:
 //
 //   GET  /revision           the current change
+//   GET  /revision/history   the answer is a list of PastRevision
 //   POST /revision/plan      the body is a ChangeRequest
 //   POST /revision/apply     the same; answered once the revision is decided
 //   POST /revision/members   the body is "OBJECT add NODE" or "OBJECT remove NODE"; likewise
 //   POST /revision/cancel
 //
-// With the query "details", the answer to a plan has them. With "details&number=N", the node also
-// refuses unless the plan makes revision N. Release 0.3.0 ignores the query.
+// With the query "details", the answer has them. "&base=N", "&user=NAME" and "&rollback" may follow
+// it, for the fields of ApplyRequest. Release 0.3.0 ignores the query.
 //
 // The answer is a ChangeView, or a reason with status 409 (refused) or 503 (unavailable).
 #pragma once
@@ -22,10 +23,11 @@ namespace parley::revision {
 struct PlanDetails {
   std::vector<std::string> losses{};  ///< Both are as in ChangePlan.
   std::vector<std::string> edits{};
+  std::vector<std::string> differences{};  ///< As differences_of_nodes.
 };
 
 auto fields_of(MaybeConst<PlanDetails> auto& d) {
-  return std::tie(d.losses, d.edits);
+  return std::tie(d.losses, d.edits, d.differences);
 }
 
 struct ChangeView {
@@ -41,6 +43,7 @@ struct ChangeView {
   std::vector<std::string> warnings{};
   std::map<std::string, std::uint64_t> memory_bytes{};
   std::optional<PlanDetails> details{};
+  std::uint64_t successor = 0;  ///< The later revision that a command has seen. Not transmitted.
 };
 
 auto fields_of(MaybeConst<ChangeView> auto& v) {
@@ -51,5 +54,8 @@ auto fields_of(MaybeConst<ChangeView> auto& v) {
 auto fields_of(MaybeConst<ChangeRequest> auto& r) {
   return std::tie(r.content, r.deletes, r.renews, r.without);
 }
+
+/// A sentence for each setting of which some nodes run their own value, or that awaits a restart.
+std::vector<std::string> differences_of_nodes(const Revision& revision, const Survey& survey);
 
 }  // namespace parley::revision

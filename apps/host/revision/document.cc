@@ -1,79 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/revision/document.h"
 
-#include <array>
+#include <sstream>
 
-#include "apps/host/deployment/reading.h"
 #include "apps/host/deployment/text_file.h"
+#include "apps/host/revision/settings.h"
 
 namespace parley::revision {
 namespace {
-
-constexpr auto cluster_tables =
-    std::to_array<std::string_view>({"groups", "topology", "oracle", "object", "program", "dapp"});
-constexpr auto rule_tables =
-    std::to_array<std::string_view>({"link", "authentication", "non_repudiation", "dissemination"});
 
 std::string relative_to_file(const std::filesystem::path& file, const std::string& source) {
   std::error_code ignored;
   const auto folder = std::filesystem::absolute(file, ignored).lexically_normal().parent_path();
   return std::filesystem::absolute(source, ignored).lexically_normal().lexically_relative(folder);
-}
-
-std::optional<TomlValue> tree_of_file(const std::string& text) {
-  Diagnostics ignored;
-  return parse_toml(text, ignored);
-}
-
-std::string cluster_definition(const std::string& text) {
-  const TomlValue tree = tree_of_file(text).value_or(TomlValue{});
-  std::string definition;
-  if (const TomlEntry* principals = tree.find("principals")) {
-    for (const TomlEntry& each : principals->value.entries) definition += each.key + ' ';
-  }
-  for (const std::string_view name : cluster_tables) {
-    const TomlEntry* table = tree.find(name);
-    definition += '\n' + (table == nullptr ? "" : toml_text(table->value));
-  }
-  return definition;
-}
-
-/// Diagnostics quote the applied file, in which these positions would mean other lines.
-void forget_positions(TomlValue& value) {
-  value.span = {};
-  for (TomlValue& item : value.items) forget_positions(item);
-  for (TomlEntry& entry : value.entries) {
-    entry.key_span = {};
-    forget_positions(entry.value);
-  }
-}
-
-void copy_entry(TomlValue& to, const TomlValue& from, std::string_view key) {
-  std::erase_if(to.entries, [&](const TomlEntry& entry) { return entry.key == key; });
-  if (const TomlEntry* entry = from.find(key)) to.entries.push_back(*entry);
-}
-
-std::string toml_string(const std::string& text) {
-  std::string quoted = "\"";
-  for (const std::uint8_t byte : view_of(text)) {
-    const bool is_plain = byte >= ' ' && byte != '"' && byte != '\\' && byte != 0x7F;
-    quoted +=
-        is_plain ? std::string(1, static_cast<char>(byte)) : "\\u00" + to_hex(ByteView{&byte, 1});
-  }
-  return quoted + '"';
-}
-
-/// Unlike toml_text, which is for messages, it loses nothing.
-std::string exact_text_of(const TomlValue& value) {
-  if (value.kind == TomlValue::Kind::String) return toml_string(value.text);
-  if (value.kind > TomlValue::Kind::String) return toml_text(value);
-  std::string text;
-  for (const TomlValue& item : value.items)
-    text += (text.empty() ? "" : ", ") + exact_text_of(item);
-  for (const TomlEntry& entry : value.entries)
-    text +=
-        (text.empty() ? "" : ", ") + toml_string(entry.key) + " = " + exact_text_of(entry.value);
-  return value.kind == TomlValue::Kind::Array ? '[' + text + ']' : '{' + text + '}';
 }
 
 /// The tables of an array go by their names, or else by their positions.
@@ -92,31 +31,65 @@ void flatten_keys(const TomlValue& value, const std::string& path,
   for (const TomlEntry& entry : value.entries) flatten_keys(entry.value, prefix + entry.key, keys);
 }
 
+std::vector<std::string> lines_of_source(const std::string& text) {
+  std::vector<std::string> lines;
+  std::istringstream in{text};
+  for (std::string line; std::getline(in, line);) lines.push_back(line);
+  return lines;
+}
+
+/// Shows the part between the first and the last difference.
+void add_source_lines(const std::string& name, const std::string& before, const std::string& after,
+                      std::vector<std::string>& out) {
+  constexpr std::size_t shown_max = 20;
+  std::vector<std::string> was = lines_of_source(before);
+  std::vector<std::string> now = lines_of_source(after);
+  const auto first = static_cast<std::size_t>(std::ranges::mismatch(was, now).in1 - was.begin());
+  while (std::min(was.size(), now.size()) > first && was.back() == now.back()) {
+    was.pop_back();
+    now.pop_back();
+  }
+  out.push_back(name + ": the source changes from line " + std::to_string(first + 1));
+  for (const auto& [sign, lines] : {std::pair{"  - ", &was}, std::pair{"  + ", &now}}) {
+    const std::size_t end = std::min(lines->size(), first + shown_max);
+    for (std::size_t i = first; i < end; ++i) out.push_back(sign + (*lines)[i]);
+    if (end < lines->size())
+      out.push_back(sign + ('(' + std::to_string(lines->size() - end) + " more lines)"));
+  }
+}
+
 }  // namespace
 
-std::string file_text_of(const TomlValue& tree) {
-  std::string text;
-  for (const TomlEntry& entry : tree.entries)
-    text += toml_string(entry.key) + " = " + exact_text_of(entry.value) + '\n';
-  return text;
+DocumentFiles files_of(const std::string& content) {
+  return decode_fields<DocumentFiles>(view_of(content)).value_or(DocumentFiles{});
+}
+
+std::string content_of(const DocumentFiles& files) {
+  return std::string{text_of(encode_fields(files))};
+}
+
+std::vector<std::string> differences_between(const TomlValue& before, const TomlValue& after) {
+  SettingValues was;
+  SettingValues now;
+  flatten_keys(before, "", was);
+  flatten_keys(after, "", now);
+  std::vector<std::string> lines;
+  for (const std::string& key : differing_settings(was, now)) {
+    lines.push_back(key + ": " + was.emplace(key, unset_setting).first->second + " -> " +
+                    now.emplace(key, unset_setting).first->second);
+  }
+  return lines;
 }
 
 std::vector<std::string> differences_between(const DocumentFiles& before,
                                              const DocumentFiles& after) {
-  std::map<std::string, std::string> was;
-  std::map<std::string, std::string> now;
-  flatten_keys(tree_of_file(before.text).value_or(TomlValue{}), "", was);
-  flatten_keys(tree_of_file(after.text).value_or(TomlValue{}), "", now);
-  for (const auto& [key, value] : was) now.emplace(key, "(not set)");
-  std::vector<std::string> lines;
-  for (const auto& [key, value] : now) {
-    const std::string& earlier = was.emplace(key, "(not set)").first->second;
-    if (earlier != value)
-      lines.emplace_back(key).append(": ").append(earlier).append(" -> ").append(value);
-  }
+  std::vector<std::string> lines =
+      differences_between(tree_of_file(before.text), tree_of_file(after.text));
   for (const auto& [name, source] : after.sources) {
-    if (before.sources.contains(name) && before.sources.at(name) != source)
-      lines.push_back(name + ": the source has changed");
+    // A source with an absolute path is also stored under its relative one.
+    const auto earlier = before.sources.find(name);
+    if (earlier != before.sources.end() && earlier->second != source && !name.starts_with('/'))
+      add_source_lines(name, earlier->second, source, lines);
   }
   return lines;
 }
@@ -143,45 +116,6 @@ ReadSourceFile DocumentFiles::player(const std::filesystem::path& file) const {
                  "the applied file has no source at this path; keep that file in "
                  "the same folder as the node's own"};
   };
-}
-
-bool defines_same_cluster(const std::string& left, const std::string& right) {
-  return cluster_definition(left) == cluster_definition(right);
-}
-
-std::optional<TomlValue> with_own_settings(const std::string& applied, const std::string& own,
-                                           bool own_rules) {
-  const std::optional<TomlValue> shared = tree_of_file(applied);
-  std::optional<TomlValue> tree = tree_of_file(own);
-  if (!shared || !tree) return std::nullopt;
-  forget_positions(*tree);
-  for (const std::string_view name : cluster_tables) copy_entry(*tree, *shared, name);
-  for (const std::string_view name : rule_tables) {
-    if (!own_rules) copy_entry(*tree, *shared, name);
-  }
-  if (tree->find("resp") == nullptr) copy_entry(*tree, *shared, "resp");
-  for (TomlEntry& table : tree->entries) {
-    const TomlEntry* const theirs = shared->find(table.key);
-    if (theirs == nullptr) continue;
-    // These keys name instances.
-    if (table.key == "resp" || table.key == "backup") {
-      for (const char* key : {"object", "objects", "serve"})
-        copy_entry(table.value, theirs->value, key);
-    }
-    if (table.key != "principals") continue;
-    TomlValue principals = theirs->value;
-    for (TomlEntry& each : principals.entries) {
-      const TomlEntry* const known = table.value.find(each.key);
-      if (known == nullptr) continue;
-      for (const char* key : {"address", "listen", "metrics"})
-        copy_entry(each.value, known->value, key);
-      if (each.value.find("resp") != nullptr && known->value.find("resp") != nullptr) {
-        copy_entry(each.value, known->value, "resp");
-      }
-    }
-    table.value = std::move(principals);
-  }
-  return tree;
 }
 
 }  // namespace parley::revision

@@ -1,7 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The content of a revision's document: a deployment file with the sources that it names. It
-// defines the nodes, groups and instances. All other settings stay in each node's own file.
+// The content of a revision's document: a deployment file with the sources that it names.
 #pragma once
 
 #include <filesystem>
@@ -27,19 +26,14 @@ auto fields_of(MaybeConst<DocumentFiles> auto& files) {
   return std::tie(files.text, files.sources);
 }
 
-/// Whether both files have the same nodes, groups and instances.
-bool defines_same_cluster(const std::string& left, const std::string& right);
+/// Empty if the content is malformed.
+DocumentFiles files_of(const std::string& content);
+std::string content_of(const DocumentFiles& files);
 
-/// The applied file with the settings of the node's own. Its rules are replaced only
-/// with `own_rules`. Nullopt: one of them is not TOML.
-std::optional<TomlValue> with_own_settings(const std::string& applied, const std::string& own,
-                                           bool own_rules);
-
-/// A file that has this tree.
-std::string file_text_of(const TomlValue& tree);
-
-/// A line for each key whose value differs, with both values, and for each source that differs.
+/// A line for each key whose value differs, with both values, and the changed lines of each source.
 std::vector<std::string> differences_between(const DocumentFiles& before,
                                              const DocumentFiles& after);
+/// The first part of that, for trees.
+std::vector<std::string> differences_between(const TomlValue& before, const TomlValue& after);
 
 }  // namespace parley::revision

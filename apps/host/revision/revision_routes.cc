@@ -1,18 +1,25 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/revision/revision_routes.h"
 
+#include <charconv>
+#include <sstream>
+
 #include "apps/host/revision/change_view.h"
 
 namespace parley::revision {
 namespace {
+
+HttpResponse encoded_response(const auto& value) {
+  return {.content_type = "application/octet-stream",
+          .body = std::string{text_of(encode_fields(value))}};
+}
 
 HttpResponse change_response(const Result<ChangeView>& view) {
   if (!view) {
     return {.status = view.error().code == ErrorCode::Unavailable ? 503 : 409,
             .body = view.error().message};
   }
-  return {.content_type = "application/octet-stream",
-          .body = std::string{text_of(encode_fields(*view))}};
+  return encoded_response(*view);
 }
 
 ChangeView change_view_of(const Revision& revision) {
@@ -24,7 +31,7 @@ ChangeView change_view_of(const Revision& revision) {
   return view;
 }
 
-ChangeView watched_view(Reconciler& reconciler, const NodeEnvironment& node) {
+ChangeView watched_view(Reconciler& reconciler, const NodeEnvironment& node, bool wants_details) {
   reconciler.watch();
   const ChangeProgress progress = reconciler.progress();
   const Revision none;
@@ -36,10 +43,28 @@ ChangeView watched_view(Reconciler& reconciler, const NodeEnvironment& node) {
                       : "this node cannot run the revision: " + progress.problem;
   result.is_trusted =
       electorate_of(node.tables().deployment, current.voters).trusted.contains(node.self());
+  if (!wants_details) return result;
+  result.details.emplace();
+  if (current.number > 0)
+    result.details->differences = differences_of_nodes(current, reconciler.last_survey());
   return result;
 }
 
-Result<ChangePlanner> planner_of(const HttpRequest& request, const Deployment& deployment) {
+ApplyRequest apply_request_of(const ChangeRequest& change, const std::string& query) {
+  ApplyRequest request{change};
+  std::istringstream parts{query};
+  for (std::string part; std::getline(parts, part, '&');) {
+    const std::string value = part.substr(part.find('=') + 1);
+    if (part.starts_with("base="))
+      std::from_chars(value.data(), value.data() + value.size(), request.base.emplace(UINT64_MAX));
+    if (part.starts_with("user=")) request.user = value;
+    if (part == "rollback") request.is_rollback = true;
+  }
+  return request;
+}
+
+Result<ChangePlanner> planner_of(const HttpRequest& request, RevisionSource& source,
+                                 const Deployment& deployment) {
   if (request.path == "/revision/members") {
     const std::size_t gap = request.body.find(' ');
     const Result<MemberChange> change =
@@ -51,36 +76,39 @@ Result<ChangePlanner> planner_of(const HttpRequest& request, const Deployment& d
   if (!change || (request.path != "/revision/plan" && request.path != "/revision/apply")) {
     return Error{ErrorCode::Configuration, "expected a request of `parley plan` or `parley apply`"};
   }
-  return ChangePlanner{
-      [plan = planner_for(*change), query = request.query](
-          const Revision& current, const Survey& survey, const DocumentReader& read) {
-        if (query.find("number=") == std::string::npos ||
-            query.ends_with("number=" + std::to_string(current.number + 1)))
-          return plan(current, survey, read);
-        return Result<ChangePlan>{
-            Error{ErrorCode::Configuration,
-                  "nothing was changed, because revision " + std::to_string(current.number) +
-                      " was applied after the plan was made; repeat the command"}};
-      }};
+  return source.planner_for(apply_request_of(*change, request.query));
+}
+
+void serve_history(RevisionSource& source, NodeEnvironment& node,
+                   const HttpListener::Respond& respond) {
+  const auto history = std::make_shared<std::vector<PastRevision>>();
+  node.revision_loader()->write_aside(
+      [&source, history] {
+        *history = source.history();
+        return Status{};
+      },
+      [respond, history](const Status&) { respond(encoded_response(*history)); });
 }
 
 }  // namespace
 
-void serve_revision(RevisionControl& revisions, const NodeEnvironment& node,
+void serve_revision(RevisionControl& revisions, RevisionSource& source, NodeEnvironment& node,
                     const HttpRequest& request, const HttpListener::Respond& respond) {
   Reconciler& reconciler = revisions.reconciler();
-  if (request.method != "POST") return respond(change_response(watched_view(reconciler, node)));
+  const bool wants_details = request.query.starts_with("details");
+  if (request.path == "/revision/history") return serve_history(source, node, respond);
+  if (request.method != "POST")
+    return respond(change_response(watched_view(reconciler, node, wants_details)));
   if (request.path == "/revision/cancel") {
     return reconciler.cancel([&reconciler, &node, respond](const Status& status) {
-      respond(status ? change_response(watched_view(reconciler, node))
+      respond(status ? change_response(watched_view(reconciler, node, false))
                      : change_response(status.error()));
     });
   }
-  const Result<ChangePlanner> planner = planner_of(request, node.tables().deployment);
+  const Result<ChangePlanner> planner = planner_of(request, source, node.tables().deployment);
   if (!planner) return respond(change_response(planner.error()));
   revisions.request(*planner, request.path != "/revision/plan",
-                    [respond, wants_details = request.query.starts_with("details")](
-                        const Result<ChangePlan>& plan) {
+                    [respond, wants_details](const Result<ChangePlan>& plan) {
                       if (!plan) return respond(change_response(plan.error()));
                       ChangeView planned = change_view_of(plan->next);
                       planned.is_new = plan->is_new;

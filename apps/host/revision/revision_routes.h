@@ -3,12 +3,12 @@
 // Serves the routes of change_view.h.
 #pragma once
 
-#include "apps/control/revision/revision_control.h"
 #include "apps/host/http/http_listener.h"
+#include "apps/host/revision/revision_source.h"
 
 namespace parley::revision {
 
-void serve_revision(RevisionControl& revisions, const NodeEnvironment& node,
+void serve_revision(RevisionControl& revisions, RevisionSource& source, NodeEnvironment& node,
                     const HttpRequest& request, const HttpListener::Respond& respond);
 
 }  // namespace parley::revision

@@ -23,6 +23,7 @@ class RevisionService final : public RevisionLoader {
   void adopt(SharedRevision revision, bool check_only, Done done) override;
   void plan(SharedRevision current, Planning planning, bool will_apply, Planned done) override;
   std::uint64_t memory_free_bytes() override;
+  LocalFacts local_facts() override { return parts_.source.local_facts(); }
 
  private:
   Parts parts_;

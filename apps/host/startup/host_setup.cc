@@ -40,6 +40,7 @@ Result<HostOptions> host_options(RunningDeployment& file, const OpenedDeployment
       .reload = {.file = file.path().string(), .reread = [&file] { return file.reread(); }}};
   file.on_applied(options.tables);
   options.reload.revisions = &file;
+  options.reload.was_refused = file.has_refused_edits();
   options.reload.applied = [&file](const std::shared_ptr<const Tables>& next) {
     file.on_applied(next);
     file.keep_running_document();

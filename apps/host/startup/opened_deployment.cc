@@ -7,6 +7,7 @@
 
 #include "apps/assembly/make_tables.h"
 #include "apps/host/deployment/setting_warnings.h"
+#include "apps/host/revision/base_comment.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/storage/local_record.h"
 #include "core/loader/sha256.h"
@@ -85,6 +86,7 @@ PluginScan scan_for(const std::filesystem::path& file, const OpenOptions& option
 DeploymentReading read_for(const std::filesystem::path& file, const PluginSchemas& schemas,
                            const OpenOptions& options) {
   const ReadOptions read{.exploration = options.exploration,
+                         .check_secrets = options.check_secrets,
                          .numbering = options.numbering,
                          .stored_numbering = options.exploration ? nullptr : stored_numbering,
                          .tree = options.tree,
@@ -155,6 +157,11 @@ DeploymentReading read_without_secrets(const std::filesystem::path& file,
                          {.check_secrets = false, .stored_numbering = stored_numbering});
 }
 
+std::string config_hash_of(const std::string& text) {
+  const Digest digest = sha256(view_of(revision::without_base(text)));
+  return to_hex(ByteView{digest.bytes}.first(8));
+}
+
 int exit_code_of(const DeploymentReading& reading) {
   return reading.source_is_bad ? exit_code::bad_source : exit_code::configuration;
 }
@@ -222,11 +229,10 @@ std::variant<OpenedDeployment, int> open_deployment(const std::filesystem::path&
   }
 
   std::string warnings = review_settings(reading, plugins.catalogue, options);
-  const Digest digest = sha256(view_of(reading.sources.front().text));
   return OpenedDeployment{
       .catalogue = std::make_unique<const Catalogue>(std::move(plugins.catalogue)),
       .deployment = *std::move(reading.deployment),
-      .config_hash = to_hex(ByteView{digest.bytes}.first(8)),
+      .config_hash = config_hash_of(reading.sources.front().text),
       .exploration = options.exploration,
       .backend_sources = std::move(backend_sources),
       .with_stand_ins = std::move(*stand_ins),

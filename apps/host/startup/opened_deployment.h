@@ -45,6 +45,7 @@ struct OpenOptions {
       kept_plugins{};               ///< Its plugins take the place of those with the same names.
   const TomlValue* tree = nullptr;  ///< As in ReadOptions, like the next.
   ReadSourceFile read_source{};
+  bool check_secrets = true;
 };
 
 /// For people on stderr; with `json` on stdout as JSON, as `config check` has it.
@@ -60,6 +61,9 @@ DeploymentReading read_without_secrets(const std::filesystem::path& file,
 
 /// What a file with errors makes a command exit with. Precondition: it has some.
 int exit_code_of(const DeploymentReading& reading);
+
+/// It ignores the comment that names the file's base revision.
+std::string config_hash_of(const std::string& text);
 
 struct OpenedDeployment {
   std::unique_ptr<const Catalogue> catalogue;  ///< Outlives whatever is made of it.

@@ -1,20 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/startup/revision_reader.h"
 
-#include "apps/host/deployment/text_file.h"
-
-#include "apps/host/revision/document.h"
 #include "apps/host/startup/failure.h"
+#include "apps/host/startup/own_file.h"
+#include "apps/service/resp_settings.h"
 
 namespace parley {
-namespace {
-
-std::string short_digest_of(ByteView bytes) {
-  const Digest digest = sha256(bytes);
-  return to_hex(ByteView{digest.bytes}.first(8));
-}
-
-}  // namespace
 
 revision::Contents RevisionReader::contents_of(const Deployment& deployment,
                                                const Catalogue& catalogue) const {
@@ -23,35 +14,57 @@ revision::Contents RevisionReader::contents_of(const Deployment& deployment,
           KeptPlugins::versions_in(deployment, catalogue, is_users)};
 }
 
-Result<revision::Contents> RevisionReader::read_with(const revision::Document& document,
-                                                     const std::filesystem::path& kept_plugins) {
-  const auto files = revision::decode_fields<revision::DocumentFiles>(view_of(document.content));
-  if (!files) return Error{ErrorCode::BadSource, "the revision holds no deployment file"};
-  const Numbering numbering = revision::numbering_for(document);
-  const bool is_current = revision::defines_same_cluster(files->text, own_text_);
+Result<OpenedDeployment> RevisionReader::open(const revision::DocumentFiles& files,
+                                              OpenOptions options) const {
+  using revision::SettingScope;
+  const TomlValue document = revision::tree_of_file(files.text);
+  const revision::SettingValues applied = revision::settings_of(document);
+  revision::SettingValues values = settings_;
   std::string problems;
-  // A node's own rules may not fit the nodes and backends of a file that it has not been given.
-  for (const bool own_rules : {true, false}) {
-    const auto tree = revision::with_own_settings(files->text, own_text_, own_rules);
-    OpenOptions options = file_.revision_options();
+  options.problems = &problems;
+  options.text = &files.text;
+  options.read_source = files.player(file_.path());
+  options.check_secrets = !values.contains(revision::password_setting);
+  // A node's own values may not fit the nodes and instances of a file that it has not been given.
+  for (const auto yielding : {std::optional<SettingScope>{}, std::optional{SettingScope::Reference},
+                              std::optional{SettingScope::Rule}}) {
+    const revision::SettingValues tried = values;
+    for (const std::string& key : revision::differing_settings(tried, applied)) {
+      if (revision::scope_of_setting(key) == yielding) revision::copy_setting(values, applied, key);
+    }
+    if (!values.contains("backup.directory"))
+      std::erase_if(values, [](const auto& each) { return each.first.starts_with("backup."); });
+    if (yielding && values == tried) continue;
+    const TomlValue tree = revision::with_settings(document, values);
     problems.clear();
-    options.problems = &problems;
-    options.numbering = &numbering;
-    options.text = is_current ? &own_text_ : &files->text;
-    options.tree = is_current || !tree ? nullptr : &*tree;
-    options.read_source = files->player(file_.path());
-    options.kept_plugins = kept_plugins;
+    options.tree = &tree;
     auto opening = open_deployment(file_.path(), options);
-    OpenedDeployment* const opened = std::get_if<OpenedDeployment>(&opening);
-    if (opened == nullptr) continue;
-    backend_sources_.merge(opened->backend_sources);
-    return contents_of(opened->deployment, *opened->catalogue);
+    if (OpenedDeployment* const opened = std::get_if<OpenedDeployment>(&opening)) {
+      use_password_of(values, opened->deployment);
+      return std::move(*opened);
+    }
   }
   return Error{ErrorCode::Configuration, problems.substr(0, problems.find_last_not_of('\n') + 1)};
 }
 
+Result<revision::Contents> RevisionReader::read_with(const revision::Document& document,
+                                                     const std::filesystem::path& kept_plugins) {
+  const revision::DocumentFiles files = revision::files_of(document.content);
+  if (files.text.empty())
+    return Error{ErrorCode::BadSource, "the revision holds no deployment file"};
+  const Numbering numbering = revision::numbering_for(document);
+  OpenOptions options = file_.revision_options();
+  options.numbering = &numbering;
+  options.kept_plugins = kept_plugins;
+  Result<OpenedDeployment> opened = open(files, options);
+  if (!opened) return opened.error();
+  backend_sources_.merge(opened->backend_sources);
+  return contents_of(opened->deployment, *opened->catalogue);
+}
+
 Result<revision::Contents> RevisionReader::read(const revision::Document& document) {
-  const Digest digest = sha256(revision::encode_revision({.documents = {document, {own_text_}}}));
+  const revision::Document settings{.plugins = settings_};
+  const Digest digest = sha256(revision::encode_revision({.documents = {document, settings}}));
   const std::string key = to_hex(ByteView{digest.bytes});
   if (const auto known = cache_.find(key); known != cache_.end()) return known->second;
   Result<revision::Contents> contents = kept_.read(
@@ -66,7 +79,7 @@ Result<OpenedDeployment> RevisionReader::open(const revision::Revision& revision
   if (!composed) return composed.error();
   return OpenedDeployment{.catalogue = std::make_unique<const Catalogue>(*composed->catalogue),
                           .deployment = std::move(composed->deployment),
-                          .config_hash = short_digest_of(view_of(own_text_)),
+                          .config_hash = {},
                           .backend_sources = backend_sources_};
 }
 
@@ -83,6 +96,13 @@ void RevisionReader::drop_plugins(const revision::Revision& revision,
     std::filesystem::remove_all(folder.string(), ignored);
 }
 
+void use_password_of(const revision::SettingValues& settings, Deployment& deployment) {
+  if (deployment.resp == nullptr) return;
+  RespSettings resp = *deployment.resp;
+  resp.password_verifier = revision::setting_in(settings, revision::password_setting);
+  deployment.resp = std::make_shared<const RespSettings>(std::move(resp));
+}
+
 std::vector<FilePath> node_directories(const Deployment& deployment,
                                        const std::vector<std::string>& nodes) {
   const FilePath root = local_file(deployment.data_dir);
@@ -94,14 +114,18 @@ std::vector<FilePath> node_directories(const Deployment& deployment,
 
 Result<OpenedDeployment> open_stored(const std::filesystem::path& file,
                                      const std::vector<std::filesystem::path>& directories,
-                                     const OpenedDeployment& own,
-                                     const revision::Revision& stored) {
-  const Result<std::string> text = read_text_file(file, limits::toml_size_max);
-  if (!text) return text.error();
+                                     const OpenedDeployment& own, const revision::Revision& stored,
+                                     const std::vector<std::string>& nodes) {
+  const OwnFile own_file{file};
+  const auto record = first_node_settings(node_directories(own.deployment, nodes));
+  const revision::NodeSettings settings =
+      record ? own_file.following(own_file.with_edits(*record, &stored), stored)
+             : own_file.first_record(&stored, nodes);
   ReloadableDeployment plugins{file, directories};
   RevisionReader::Cache cache;
   Result<OpenedDeployment> applied =
-      RevisionReader{plugins, *text, own.deployment.data_dir, cache}.open(stored);
+      RevisionReader{plugins, settings.values, own.deployment.data_dir, cache}.open(stored);
+  if (applied) applied->config_hash = own.config_hash;
   if (!applied || own.with_stand_ins == nullptr) return applied;
   auto with_stand_ins = std::make_unique<Catalogue>(*applied->catalogue);
   with_stand_ins->add(*own.with_stand_ins->find(PARLEY_KIND_OBJECT, application_type));
@@ -121,7 +145,7 @@ std::variant<OpenedDeployment, int> open_applied(const std::filesystem::path& fi
   const auto stored = latest_revision(node_directories(own->deployment, nodes));
   if (!stored) return fail(stored.error(), options.json);
   if (*stored == nullptr) return opening;
-  Result<OpenedDeployment> applied = open_stored(file, options.directories, *own, **stored);
+  Result<OpenedDeployment> applied = open_stored(file, options.directories, *own, **stored, nodes);
   if (!applied) return fail(applied.error(), options.json);
   return std::move(*applied);
 }

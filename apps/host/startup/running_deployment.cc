@@ -7,36 +7,53 @@
 #include "apps/control/revision/revision_file.h"
 #include "apps/control/start/greeter.h"
 #include "apps/host/deployment/text_file.h"
-#include "apps/host/deployment/toml_tree.h"
+#include "apps/host/keys/secrets.h"
 #include "apps/host/os/log.h"
 #include "apps/host/startup/cluster_join.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/local_nodes.h"
+#include "apps/host/startup/settings_plan.h"
 #include "apps/host/storage/local_record.h"
+#include "apps/service/resp_settings.h"
 
 namespace parley {
 namespace {
 
+using revision::NodeSettings;
 using revision::Revision;
 
-revision::DocumentFiles files_of(const revision::Document& document) {
-  return revision::decode_fields<revision::DocumentFiles>(view_of(document.content))
-      .value_or(revision::DocumentFiles{});
+std::string applied_text_of(const Revision& revision) {
+  return revision::files_of(revision.documents.back().content).text;
 }
 
-std::string applied_text_of(const revision::Document& document) {
-  return files_of(document).text;
-}
-
-/// A node reads an applied file with its own [deployment] table, which would hide another name.
-Status check_deployment_name(const revision::Document& applied, const std::string& expected) {
-  Diagnostics ignored;
-  const TomlValue tree = parse_toml(applied_text_of(applied), ignored).value_or(TomlValue{});
-  const TomlEntry* const table = tree.find("deployment");
-  const TomlEntry* const name = table == nullptr ? nullptr : table->value.find("name");
-  if (name == nullptr || name->value.text == expected) return {};
+/// A node reads an applied file with its own name, which would hide another one.
+Status check_deployment_name(const Revision& next, const std::string& expected) {
+  const auto name =
+      revision::value_of_setting(revision::setting_in(applied_settings(next), "deployment.name"));
+  if (!name || name->text == expected) return {};
   return Error{ErrorCode::Configuration, "expected a file of deployment '" + expected +
-                                             "', found one of '" + name->value.text + "'"};
+                                             "', found one of '" + name->text + "'"};
+}
+
+/// Repeating a command that has made the current revision is no conflict.
+Status check_base(const revision::ApplyRequest& request, const Revision& current,
+                  const std::vector<revision::PastRevision>& history) {
+  if (!request.base || *request.base == current.number ||
+      (*request.base + 1 == current.number &&
+       request.change.content == current.documents.back().content))
+    return {};
+  std::string message = fmt::format(
+      "nothing was changed, because the file is based on revision {}, and the cluster "
+      "runs revision {}. Get its file with `parley config get`, and repeat your edit",
+      *request.base, current.number);
+  const auto base = std::ranges::find(history, *request.base, &revision::PastRevision::number);
+  if (base != history.end()) {
+    const std::vector<std::string> lines = revision::differences_between(
+        revision::files_of(base->content), revision::files_of(current.documents.back().content));
+    if (!lines.empty()) message += ". Changed since then:";
+    for (const std::string& line : lines) message.append("\n  ").append(line);
+  }
+  return Error{ErrorCode::Configuration, message};
 }
 
 Result<RereadDeployment> as_reread(Result<OpenedDeployment> opened) {
@@ -71,13 +88,15 @@ std::variant<OpenedDeployment, int> RunningDeployment::open_file(std::string* pr
                                                                  std::string* warnings) {
   const Result<std::string> text = read_text_file(path(), limits::toml_size_max);
   cache_.clear();
-  offered_ = {.own = {text ? *text : ""}, .revision = running_.revision};
+  offered_ = running_;
+  offered_.file_text = text ? *text : "";
+  offered_.first = {offered_.file_text};
   OpenOptions options = running_.revision ? file_.revision_options() : file_.reload_options();
   options.problems = problems;
   options.warnings = warnings;
   options.reviews_settings = problems == nullptr;
   options.text = text ? &*text : nullptr;
-  options.read_source = offered_.own.recorder(path());
+  options.read_source = offered_.first.recorder(path());
   return open_deployment(path(), options);
 }
 
@@ -85,165 +104,231 @@ std::variant<OpenedDeployment, int> RunningDeployment::open(const std::vector<st
                                                             std::string* problems,
                                                             std::string* warnings) {
   auto opening = open_file(problems, warnings);
-  if (std::holds_alternative<int>(opening)) {
-    std::optional<OpenedDeployment> applied = open_despite_errors(nodes);
-    if (!applied) return opening;
-    if (problems != nullptr && warnings != nullptr) *warnings += std::exchange(*problems, {});
-    opening = *std::move(applied);
-  }
-  OpenedDeployment* const own = &std::get<OpenedDeployment>(opening);
-  set_log_level(own->deployment.log_level);
-  set_log_format(own->deployment.log_format);
-  data_dir_ = own->deployment.data_dir;
-  directories_ = node_directories(own->deployment, nodes);
-  first_node_ = nodes.empty() ? own->deployment.principals.front().name : nodes.front();
-  Result<OpenedDeployment> opened = open_revision(std::move(*own), nodes);
-  if (opened) return std::move(*opened);
-  if (problems == nullptr) return fail(opened.error());
-  *problems += opened.error().message;
-  return exit_code::of(opened.error().code);
-}
-
-/// The revision has its own nodes, instances and sources, so errors in those of the file do not
-/// count.
-std::optional<OpenedDeployment> RunningDeployment::open_despite_errors(
-    const std::vector<std::string>& nodes) {
-  const Deployment places = configured_directories(path());
-  if (places.data_dir.empty()) return std::nullopt;
-  const auto stored = latest_revision(node_directories(places, nodes));
-  if (!stored || *stored == nullptr) return std::nullopt;
+  OpenedDeployment* const own = std::get_if<OpenedDeployment>(&opening);
+  const Deployment places = own == nullptr ? configured_directories(path()) : own->deployment;
+  if (places.data_dir.empty() || places.principals.empty()) return opening;
+  set_log_level(places.log_level);
+  set_log_format(places.log_format);
   data_dir_ = places.data_dir;
-  Result<OpenedDeployment> opened = reader(offered_.own.text).open(**stored);
-  if (!opened) return std::nullopt;
-  log_warning("parley",
-              fmt::format("starting from revision {}, which the errors of {} do not affect",
-                          (*stored)->number, path().string()));
-  return std::move(*opened);
-}
-
-std::optional<OpenedDeployment> RunningDeployment::open_kept_document(
-    const OpenedDeployment& own, const std::vector<std::string>& nodes) {
-  const FilePath& directory = directories_.front();
-  if (!directory.is_directory()) return std::nullopt;
-  const auto record_under = [&](const OpenedDeployment& opened) -> std::optional<ClusterRecord> {
-    const auto tables = opened.tables();
-    const auto first = chosen_nodes(opened.deployment, {first_node_});
-    if (!tables || !first || !chosen_nodes(opened.deployment, nodes)) return std::nullopt;
-    return cluster_record(**tables, first->front());
-  };
-  const std::optional<ClusterRecord> of_file = record_under(own);
-  const auto content = of_file ? document_in_place_of(*of_file, directory) : std::nullopt;
-  auto kept =
-      content ? revision::decode_fields<revision::DocumentFiles>(view_of(*content)) : std::nullopt;
-  if (!kept || revision::defines_same_cluster(kept->text, offered_.own.text)) return std::nullopt;
-  for (const bool own_rules : {true, false}) {
-    const auto tree = revision::with_own_settings(kept->text, offered_.own.text, own_rules);
-    const revision::DocumentFiles merged{revision::file_text_of(tree.value_or(TomlValue{})),
-                                         kept->sources};
-    std::string problems;
-    OpenOptions options = file_.reload_options();
-    options.problems = &problems;
-    options.text = &merged.text;
-    options.read_source = merged.player(path());
-    auto opening = open_deployment(path(), options);
-    OpenedDeployment* const opened = std::get_if<OpenedDeployment>(&opening);
-    const auto record = opened == nullptr ? std::nullopt : record_under(*opened);
-    if (!record || !check_directory(directory, *record)) continue;
-    offered_.own = merged;
-    log_warning(first_node_,
-                "starting with the nodes and instances of the last start, because those of " +
-                    path().string() + " do not fit the data; `parley apply` makes that change");
-    return std::move(*opened);
+  directories_ = node_directories(places, nodes);
+  first_node_ = nodes.empty() ? places.principals.front().name : nodes.front();
+  Result<std::optional<OpenedDeployment>> stored = open_stored_version(own, nodes);
+  if (stored && !*stored) return opening;
+  if (const Status status = stored ? finish_start(own, **stored, nodes) : stored.error(); !status) {
+    if (problems == nullptr) return fail(status.error());
+    *problems += status.error().message;
+    return exit_code::of(status.error().code);
   }
-  return std::nullopt;
+  if (problems != nullptr && warnings != nullptr) *warnings += std::exchange(*problems, {});
+  return std::move(**stored);
 }
 
-void RunningDeployment::keep_running_document() const {
-  if (running_.revision != nullptr) return;
-  const std::string content{text_of(revision::encode_fields(running_.own))};
-  for (const FilePath& directory : directories_) {
-    const Status kept = directory.is_directory() ? keep_document(directory, content) : Status{};
-    if (!kept) log_warning(first_node_, kept.error().message);
-  }
+/// Nullopt if the nodes could not start with it, whatever their directories hold.
+std::optional<ClusterRecord> RunningDeployment::record_to_start(
+    const OpenedDeployment& opened, const std::vector<std::string>& nodes) const {
+  const auto tables = opened.tables();
+  const auto first = chosen_nodes(opened.deployment, {first_node_});
+  if (!tables || !first || !chosen_nodes(opened.deployment, nodes)) return std::nullopt;
+  const bool has_port = !opened.deployment.principals[first->front().value].resp.empty();
+  if (has_port && !password_of(resp_of(opened.deployment))) return std::nullopt;
+  return cluster_record(**tables, first->front());
 }
 
-Result<OpenedDeployment> RunningDeployment::open_revision(OpenedDeployment own,
-                                                          const std::vector<std::string>& nodes) {
+/// `own` is the opened file, or null if it has errors. Nullopt: the file is all there is to run.
+Result<std::optional<OpenedDeployment>> RunningDeployment::open_stored_version(
+    const OpenedDeployment* own, const std::vector<std::string>& nodes) {
+  using Stored = std::optional<OpenedDeployment>;
   // A node that is being removed is no longer in the file.
-  if (const auto listed = chosen_nodes(own.deployment, nodes)) {
+  if (const auto listed = own == nullptr ? Error{} : chosen_nodes(own->deployment, nodes)) {
     PrincipalSet local;
     for (const PrincipalId node : *listed) local.insert(node);
     for (const PrincipalId node : *listed) {
-      if (Status joined = join_cluster(file_, own, node, local, joining_); !joined)
+      if (Status joined = join_cluster(file_, *own, node, local, joining_); !joined)
         return joined.error();
     }
   }
-  const auto stored = revision_to_start(node_directories(own.deployment, nodes));
-  if (!stored) return stored.error();
-  if (*stored == nullptr) return open_kept_document(own, nodes).value_or(std::move(own));
-  offered_.revision = *stored;
-  const Revision& latest = **stored;
-  if (!revision::defines_same_cluster(offered_.own.text,
-                                      applied_text_of(latest.documents.back()))) {
-    log_warning(first_node_, "starting from revision " + std::to_string(latest.number) +
-                                 ", whose nodes or instances differ from " + path().string() +
-                                 "; see `parley plan`");
+  const auto revision = revision_to_start(directories_);
+  if (!revision) return revision.error();
+  offered_.revision = *revision;
+  const OwnFile file{path()};
+  const std::optional<NodeSettings> record = first_node_settings(directories_);
+  std::vector<NodeSettings> choices{record ? file.with_edits(*record, revision->get())
+                                           : file.first_record(revision->get(), nodes)};
+  offered_.settings = choices.front();
+  if (record) choices.push_back(file.with_edited_paths(*record));
+  if (record && follows_file_) choices.erase(choices.begin());
+  Version version = offered_;
+  if (*revision == nullptr) {
+    const FilePath& directory = directories_.front();
+    const bool proposes = own != nullptr && directory.is_directory() && !(follows_file_ && record);
+    const auto kept =
+        document_in_place_of(proposes ? record_to_start(*own, nodes) : std::nullopt, directory);
+    if (!kept) return Stored{};
+    version.first = revision::files_of(*kept);
   }
-  RevisionReader documents = reader(offered_.own.text);
-  Result<OpenedDeployment> opened = documents.open(latest);
-  if (!opened) return opened;
-  if (Status kept = keep_plugins(documents, latest); !kept)
+  for (const NodeSettings& choice : choices) {
+    version.settings = *revision == nullptr ? choice : file.following(choice, **revision);
+    Result<OpenedDeployment> opened = open_version(version);
+    // What else keeps a revision from starting has a better message later.
+    const bool is_last = *revision != nullptr && choice == choices.back();
+    if (is_last && !opened) return opened.error();
+    const auto fit = opened && !is_last ? record_to_start(*opened, nodes) : std::nullopt;
+    if (!is_last && !(fit && check_directory(directories_.front(), *fit))) continue;
+    has_refused_edits_ = !follows_file_ && choice != choices.front();
+    offered_ = std::move(version);
+    return Stored{std::move(*opened)};
+  }
+  return Stored{};
+}
+
+Status RunningDeployment::finish_start(const OpenedDeployment* own, const OpenedDeployment& opened,
+                                       const std::vector<std::string>& nodes) {
+  set_log_level(opened.deployment.log_level);
+  set_log_format(opened.deployment.log_format);
+  const Revision* const latest = offered_.revision.get();
+  const std::string start = latest == nullptr
+                                ? "starting with the nodes and instances of the last start"
+                                : "starting from revision " + std::to_string(latest->number);
+  const std::string text = latest == nullptr ? offered_.first.text : applied_text_of(*latest);
+  if (has_refused_edits_ || own == nullptr) {
+    log_warning(first_node_,
+                fmt::format("{}, because {} has errors{}; see `parley config check`", start,
+                            path().string(), has_refused_edits_ ? ", and without its edits" : ""));
+  } else if (!revision::defines_same_cluster(offered_.file_text, text) ||
+             (latest == nullptr && !follows_file_)) {
+    log_warning(first_node_, start + ", whose nodes or instances differ from " + path().string() +
+                                 "; see `parley plan`, or `parley config get`");
+  }
+  has_refused_edits_ = has_refused_edits_ || (own == nullptr && !follows_file_);
+  if (latest == nullptr) return {};
+  RevisionReader documents = reader(offered_.settings, latest);
+  if (Status kept = keep_plugins(documents, *latest); !kept)
     log_warning(first_node_, kept.error().message);
-  const auto& applied = latest.documents.back().plugins;
-  for (const auto& [key, version] : documents.contents_of(own.deployment, *own.catalogue).plugins) {
+  const auto& applied = latest->documents.back().plugins;
+  const OpenedDeployment& installed = own == nullptr ? opened : *own;
+  for (const auto& [key, version] :
+       documents.contents_of(installed.deployment, *installed.catalogue).plugins) {
     if (!applied.contains(key) || applied.at(key) == version) continue;
     log_warning(first_node_,
                 fmt::format("{} keeps version {} until `parley apply` upgrades it to {}", key,
                             applied.at(key), version));
   }
-  const auto started = chosen_nodes(opened->deployment, nodes);
+  const auto started = chosen_nodes(opened.deployment, nodes);
   // The nodes of a process run one version, so each must have stored it.
   for (const PrincipalId node : started ? *started : std::vector<PrincipalId>{}) {
-    const FilePath directory = local_file(data_dir_) / latest.nodes[node.value].name;
+    const FilePath directory = local_file(data_dir_) / latest->nodes[node.value].name;
+    if (std::ranges::count(directories_, directory) == 0) directories_.push_back(directory);
     const auto known = latest_revision({directory});
-    if (known && *known != nullptr && (*known)->version >= latest.version) continue;
-    const Status raised = revision::write_revision_file(directory, {encode_revision(latest)});
-    if (!raised) return raised.error();
+    if (known && *known != nullptr && (*known)->version >= latest->version) continue;
+    const Status raised = revision::write_revision_file(directory, {encode_revision(*latest)});
+    if (!raised) return raised;
   }
+  return {};
+}
+
+RevisionReader RunningDeployment::reader(const NodeSettings& settings, const Revision* revision) {
+  return {file_,
+          revision == nullptr || !started_with_
+              ? settings.values
+              : settings_to_run(settings.values, *started_with_, applied_settings(*revision)),
+          data_dir_, cache_};
+}
+
+Result<OpenedDeployment> RunningDeployment::open_version(const Version& version) {
+  const Revision* const revision = version.revision.get();
+  RevisionReader documents = reader(version.settings, revision);
+  Result<OpenedDeployment> opened = revision == nullptr
+                                        ? documents.open(version.first, file_.reload_options())
+                                        : documents.open(*revision);
+  if (!opened) return opened;
+  // Nodes that run the same settings report the same hash, although their files may be outdated.
+  const bool runs_applied =
+      revision != nullptr && local_facts_of(version.settings, {}, revision).own_settings.empty();
+  opened->config_hash = config_hash_of(runs_applied ? applied_text_of(*revision)
+                                       : follows_file_ && revision == nullptr ? version.first.text
+                                                                              : version.file_text);
   return opened;
+}
+
+void RunningDeployment::keep_running_document() const {
+  const Revision* const revision = running_.revision.get();
+  for (const FilePath& directory : directories_) {
+    if (!directory.is_directory()) continue;
+    Status kept = revision::write_node_settings(directory, running_.settings);
+    if (kept && revision == nullptr) kept = keep_document(directory, content_of(running_.first));
+    if (kept && revision != nullptr && first_content_)
+      kept = revision::add_to_history(directory, {0, *first_content_});
+    if (kept && revision != nullptr) kept = add_to_history(directory, past_revision_of(*revision));
+    if (!kept) log_warning(first_node_, kept.error().message);
+  }
 }
 
 Result<RereadDeployment> RunningDeployment::reread() {
   std::string problems;
   auto opening = open_file(&problems, nullptr);
   OpenedDeployment* const own = std::get_if<OpenedDeployment>(&opening);
-  if (own == nullptr) {
+  const Revision* const current = running_.revision.get();
+  const std::string& text = offered_.file_text;
+  const OwnFile file{path()};
+  // An outdated file may name sources that are gone, which must not hold up a new certificate.
+  const bool is_untouched = current != nullptr && text == running_.file_text && !has_refused_edits_;
+  if (own == nullptr && !follows_file_ && !is_untouched)
     return Error{ErrorCode::Configuration, problems.substr(0, problems.find_last_not_of('\n') + 1)};
-  }
-  if (running_.revision == nullptr) return as_reread(std::move(*own));
-  const Revision& current = *running_.revision;
-  const std::string& text = offered_.own.text;
-  if (!revision::defines_same_cluster(text, applied_text_of(current.documents.back())) &&
-      !revision::defines_same_cluster(text, running_.own.text)) {
+  if (!follows_file_ && current != nullptr &&
+      !revision::defines_same_cluster(text, applied_text_of(*current)) &&
+      !revision::defines_same_cluster(text, running_.file_text)) {
     return Error{ErrorCode::Configuration,
                  "the nodes, groups or instances of the file differ from revision " +
-                     std::to_string(current.number) + "; change them with `parley apply`"};
+                     std::to_string(current->number) + "; change them with `parley apply`"};
   }
-  return as_reread(reader(text).open(current));
+  offered_.settings = follows_file_ ? file.with_edited_paths(running_.settings)
+                                    : file.with_edits(running_.settings, current);
+  if (follows_file_) offered_.first = running_.first;
+  const bool runs_file = current == nullptr && !follows_file_;
+  Result<RereadDeployment> read = as_reread(runs_file ? std::move(*own) : open_version(offered_));
+  if (!read) return read;
+  if (!follows_file_) read->config_hash = config_hash_of(text);
+  read->has_edits = offered_.settings.values != running_.settings.values ||
+                    (runs_file && text != running_.file_text);
+  return read;
 }
 
 void RunningDeployment::on_applied(std::shared_ptr<const Tables> tables) {
+  if (tables_ != nullptr && running_.revision == nullptr)
+    first_content_ = content_of(running_.first);
   running_ = offered_;
   tables_ = std::move(tables);
   file_.on_applied(*tables_);
-  if (running_.revision != nullptr) reader({}).drop_plugins(*running_.revision, first_node_);
+  if (!started_with_) started_with_ = running_.settings.values;
+  if (running_.revision != nullptr)
+    reader({}, nullptr).drop_plugins(*running_.revision, first_node_);
+  const std::lock_guard changing{facts_mutex_};
+  facts_ = local_facts_of(running_.settings, *started_with_, running_.revision.get());
 }
 
-/// A node whose file has been updated to a new revision takes that file's settings with it.
-std::string RunningDeployment::own_text_for(const revision::Document& applied) const {
-  const Result<std::string> text = read_text_file(path(), limits::toml_size_max);
-  const bool is_updated = text && revision::defines_same_cluster(*text, applied_text_of(applied));
-  return is_updated ? *text : running_.own.text;
+revision::LocalFacts RunningDeployment::local_facts() const {
+  const std::lock_guard reading{facts_mutex_};
+  return facts_;
+}
+
+std::vector<revision::PastRevision> RunningDeployment::history() const {
+  if (running_.revision == nullptr) return {{0, content_of(running_.first)}};
+  std::map<std::uint64_t, revision::PastRevision> by_number;
+  for (const FilePath& directory : directories_) {
+    for (revision::PastRevision& past : revision::read_history(directory))
+      by_number.emplace(past.number, past);
+  }
+  std::vector<revision::PastRevision> history;
+  for (auto& [number, past] : by_number) {
+    if (number < running_.revision->number) history.push_back(std::move(past));
+  }
+  history.push_back(past_revision_of(*running_.revision));
+  return history;
+}
+
+NodeSettings RunningDeployment::settings_under(const Revision& revision) const {
+  if (revision.number == 0) return running_.settings;
+  return OwnFile{path()}.following(running_.settings, revision);
 }
 
 Status RunningDeployment::keep_plugins(RevisionReader& from, const Revision& revision) const {
@@ -258,11 +343,10 @@ Status RunningDeployment::keep_plugins(RevisionReader& from, const Revision& rev
 
 /// Also keeps the running plugins, whose files may have been overwritten already.
 Result<Revision> RunningDeployment::first_revision() {
-  const RevisionReader plugins = reader({});
+  const RevisionReader plugins = reader({}, nullptr);
   const revision::Contents contents = plugins.contents_of(tables_->deployment, *tables_->catalogue);
   if (Status kept = plugins.keep_plugins(contents, first_node_); !kept) return kept.error();
-  Revision first = revision::first_revision(
-      tables_->deployment, std::string{text_of(revision::encode_fields(running_.own))});
+  Revision first = revision::first_revision(tables_->deployment, content_of(running_.first));
   first.origin_digest = instances_digest(*tables_);
   first.documents.back().plugins = contents.plugins;
   // The file may have dropped an instance whose data the directories still hold.
@@ -280,13 +364,16 @@ Result<RereadDeployment> RunningDeployment::deployment_for(revision::SharedRevis
   } else if (!check_only && current->version > next->version) {
     next = current;
   }
-  const bool is_new = current == nullptr || next->number > current->number;
-  if (is_new) cache_.clear();
-  offered_ = {.own = {is_new ? own_text_for(next->documents.back()) : running_.own.text},
-              .revision = next};
-  RevisionReader documents = reader(offered_.own.text);
-  if (Status kept = is_new ? keep_plugins(documents, *next) : Status{}; !kept) return kept.error();
-  return as_reread(documents.open(*next));
+  offered_ = {next, running_.first, settings_under(*next), running_.file_text};
+  if (current == nullptr || next->number > current->number) {
+    cache_.clear();
+    if (const OwnFile file{path()};
+        revision::defines_same_cluster(file.text(), applied_text_of(*next)))
+      offered_.file_text = file.text();
+    RevisionReader documents = reader(offered_.settings, next.get());
+    if (Status kept = keep_plugins(documents, *next); !kept) return kept.error();
+  }
+  return as_reread(open_version(offered_));
 }
 
 Result<revision::ChangePlan> RunningDeployment::plan(const revision::SharedRevision& current,
@@ -297,39 +384,61 @@ Result<revision::ChangePlan> RunningDeployment::plan(const revision::SharedRevis
   cache_.clear();
   const Result<Revision> from = current == nullptr ? first_revision() : *current;
   if (!from) return from.error();
-  const revision::DocumentReader read_document = [&](const revision::Document& document) {
-    // A document that the cluster runs has its numbers, and is read with the settings that run.
-    const bool is_running =
-        std::ranges::any_of(from->documents, [&](const revision::Document& each) {
-          return each.content == document.content && each.instances == document.instances;
-        });
-    return reader(is_running ? running_.own.text : own_text_for(document)).read(document);
-  };
-  Result<revision::ChangePlan> made = planning(*from, read_document);
+  RevisionReader documents = reader(settings_under(*from), current.get());
+  Result<revision::ChangePlan> made =
+      planning(*from, [&](const revision::Document& each) { return documents.read(each); });
   if (!made) return made;
-  const std::string text = applied_text_of(made->next.documents.back());
-  if (own_text_for(made->next.documents.back()) != text) {
-    made->warnings.push_back("the node runs from another file, " + path().string() +
-                             ", and keeps its addresses, paths, limits and rules");
-  } else if (!made->is_new && from->step() == nullptr && running_.own.text != text) {
-    // The file arrived after its revision, or a reload has replaced its settings. The planner
-    // repeats a revision that is incomplete.
-    Revision incomplete = *from;
-    incomplete.failure = "the node runs other settings";
-    if (auto repeated = planning(incomplete, read_document)) made = std::move(repeated);
-  }
   warn_of_rebuilt_plugins(*made);
-  made->edits = revision::differences_between(files_of(from->documents.back()),
-                                              files_of(made->next.documents.back()));
   if (made->next.number == from->number) return made;
   if (Status fits = check_plan(*from, *made, will_apply); !fits) return fits.error();
+  return made;
+}
+
+revision::ChangePlanner RunningDeployment::planner_for(revision::ApplyRequest request) {
+  return
+      [this, request = std::move(request)](const Revision& current, const revision::Survey& survey,
+                                           const revision::DocumentReader& /*read*/) {
+        return plan_file(request, current, survey);
+      };
+}
+
+Result<revision::ChangePlan> RunningDeployment::plan_file(const revision::ApplyRequest& request,
+                                                          const Revision& current,
+                                                          const revision::Survey& survey) {
+  if (request.base) {
+    if (Status based = check_base(request, current, history()); !based) return based.error();
+  }
+  const OwnFile file{path()};
+  const NodeSettings settings = settings_under(current);
+  SettingsPlan change{current, request, survey, settings};
+  if (Status prepared = change.prepare(file); !prepared) return prepared.error();
+  const Revision proposed{.number = current.number + 1,
+                          .documents = {{request.change.content}},
+                          .applied = change.applied()};
+  RevisionReader running = reader(settings, &current);
+  RevisionReader wanted = reader(file.following(settings, proposed), &proposed);
+  const revision::DocumentReader read = [&](const revision::Document& document) {
+    // A document that the cluster runs has its numbers, and is read with the settings that run.
+    const bool is_running =
+        std::ranges::any_of(current.documents, [&](const revision::Document& each) {
+          return each.content == document.content && each.instances == document.instances;
+        });
+    return (is_running ? running : wanted).read(document);
+  };
+  revision::ChangeRequest asked = request.change;
+  asked.changes_settings = change.needs_revision();
+  Result<revision::ChangePlan> made = plan_change(current, asked, survey, read);
+  if (!made) return made;
+  if (made->next.number > current.number) made->next.applied = change.applied();
+  change.describe(*made);
   return made;
 }
 
 void RunningDeployment::warn_of_rebuilt_plugins(revision::ChangePlan& plan) {
   const revision::Document& applied = plan.next.documents.back();
   if (applied.plugins.empty()) return;
-  const Result<revision::Contents> wanted = reader(own_text_for(applied)).read(applied);
+  const Result<revision::Contents> wanted =
+      reader(settings_under(plan.next), &plan.next).read(applied);
   for (const ObjectEntry& object : tables_->deployment.objects) {
     const revision::InstanceRecord* const record = plan.next.instance(object.instance);
     if (!wanted || record == nullptr || record->document + 1 != plan.next.documents.size())
@@ -347,14 +456,13 @@ void RunningDeployment::warn_of_rebuilt_plugins(revision::ChangePlan& plan) {
 /// Checks the last version too, because a change that cannot end must not begin.
 Status RunningDeployment::check_plan(const Revision& current, revision::ChangePlan& plan,
                                      bool will_apply) {
-  const revision::Document& applied = plan.next.documents.back();
-  const std::string own_text = own_text_for(applied);
-  if (Status same = check_deployment_name(applied, tables_->deployment.name); !same) return same;
+  if (Status same = check_deployment_name(plan.next, tables_->deployment.name); !same) return same;
   Revision last = plan.next;
   while (last.step() != nullptr) last = after_step(last);
-  const Result<OpenedDeployment> before = reader(running_.own.text).open(current);
-  const Result<OpenedDeployment> during = reader(own_text).open(plan.next);
-  const Result<OpenedDeployment> after = reader(own_text).open(last);
+  RevisionReader next = reader(settings_under(plan.next), &plan.next);
+  const Result<OpenedDeployment> before = reader(settings_under(current), &current).open(current);
+  const Result<OpenedDeployment> during = next.open(plan.next);
+  const Result<OpenedDeployment> after = next.open(last);
   for (const Result<OpenedDeployment>* each : {&before, &during, &after}) {
     if (!*each) return each->error();
   }

@@ -1,13 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The deployment that a process runs: its file until the first `parley apply`, and from then on the
-// stored revision with the settings of that file. It remembers the version of the file that the
-// nodes have taken, because the operator edits the file before applying it.
+// The deployment that a process runs: its stored revision with its stored settings. The deployment
+// file is a proposal. A start or a reload takes the settings that were edited in it, and before the
+// first `parley apply` also those edits of its instances that fit the data.
 #pragma once
 
-#include "apps/host/revision/document.h"
+#include <mutex>
+
 #include "apps/host/revision/revision_source.h"
 #include "apps/host/startup/cluster_join.h"
+#include "apps/host/startup/own_file.h"
 #include "apps/host/startup/revision_reader.h"
 
 namespace parley {
@@ -20,42 +22,55 @@ class RunningDeployment final : public revision::RevisionSource {
       : file_(std::move(file), std::move(directories), application) {}
 
   const std::filesystem::path& path() const { return file_.path(); }
+  /// For `open`.
+  void join_with(const JoinOptions& options) { joining_ = options; }
+  /// The process takes only directories and certificates from its file, because it proposes the
+  /// rest to the cluster. Call it before `open`.
+  void follow_file() { follows_file_ = true; }
+
   /// As open_deployment, for the named nodes or all. It may block as join_cluster does.
   std::variant<OpenedDeployment, int> open(const std::vector<std::string>& nodes,
                                            std::string* problems = nullptr,
                                            std::string* warnings = nullptr);
+  /// Whether `open` has done without the file's edits, because they have errors.
+  bool has_refused_edits() const { return has_refused_edits_; }
   /// For a reload. Prints nothing. The error has the whole report.
   Result<RereadDeployment> reread();
   /// The nodes have taken what `open`, `reread` or `deployment_for` returned last.
   void on_applied(std::shared_ptr<const Tables> tables);
-
   /// Precondition: the nodes have claimed their directories for what they have taken.
   void keep_running_document() const;
 
   Result<revision::ChangePlan> plan(const revision::SharedRevision& current,
                                     const Planning& planning, bool will_apply) override;
+  revision::ChangePlanner planner_for(revision::ApplyRequest request) override;
+  std::vector<revision::PastRevision> history() const override;
+  revision::LocalFacts local_facts() const override;
   Result<RereadDeployment> deployment_for(revision::SharedRevision next, bool check_only) override;
-  /// For `open`.
-  void join_with(const JoinOptions& options) { joining_ = options; }
 
  private:
   struct Version {
-    revision::DocumentFiles own{};
-    revision::SharedRevision revision{};
+    revision::SharedRevision revision{};  ///< Null: revision 0, which is `first`.
+    revision::DocumentFiles first{};
+    revision::NodeSettings settings{};
+    std::string file_text{};  ///< As last read.
   };
 
   std::variant<OpenedDeployment, int> open_file(std::string* problems, std::string* warnings);
-  Result<OpenedDeployment> open_revision(OpenedDeployment own,
-                                         const std::vector<std::string>& nodes);
-  std::optional<OpenedDeployment> open_despite_errors(const std::vector<std::string>& nodes);
-  std::optional<OpenedDeployment> open_kept_document(const OpenedDeployment& own,
-                                                     const std::vector<std::string>& nodes);
-  RevisionReader reader(const std::string& own_text) {
-    return {file_, own_text, data_dir_, cache_};
-  }
-  std::string own_text_for(const revision::Document& applied) const;
+  Result<std::optional<OpenedDeployment>> open_stored_version(
+      const OpenedDeployment* own, const std::vector<std::string>& nodes);
+  std::optional<ClusterRecord> record_to_start(const OpenedDeployment& opened,
+                                               const std::vector<std::string>& nodes) const;
+  Status finish_start(const OpenedDeployment* own, const OpenedDeployment& opened,
+                      const std::vector<std::string>& nodes);
+  Result<OpenedDeployment> open_version(const Version& version);
+  RevisionReader reader(const revision::NodeSettings& settings, const revision::Revision* revision);
+  revision::NodeSettings settings_under(const revision::Revision& revision) const;
   Status keep_plugins(RevisionReader& from, const revision::Revision& revision) const;
   Result<revision::Revision> first_revision();
+  Result<revision::ChangePlan> plan_file(const revision::ApplyRequest& request,
+                                         const revision::Revision& current,
+                                         const revision::Survey& survey);
   void warn_of_rebuilt_plugins(revision::ChangePlan& plan);
   Status check_plan(const revision::Revision& current, revision::ChangePlan& plan, bool will_apply);
 
@@ -65,9 +80,16 @@ class RunningDeployment final : public revision::RevisionSource {
   std::string first_node_;  ///< Names the process's folder of kept plugins.
   std::vector<FilePath> directories_;
   JoinOptions joining_;
+  bool follows_file_ = false;
+  bool has_refused_edits_ = false;
+  std::optional<revision::SettingValues> started_with_;
+  std::optional<std::string> first_content_;  ///< Revision 0, if this process has run it.
   Version offered_;
   Version running_;
   std::shared_ptr<const Tables> tables_;
+
+  mutable std::mutex facts_mutex_;
+  revision::LocalFacts facts_;
 };
 
 }  // namespace parley

@@ -1,18 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <fmt/core.h>
+#include <pwd.h>
 #include <unistd.h>
 
 #include <cstdio>
 #include <iostream>
 
 #include "apps/host/deployment/text_file.h"
+#include "apps/host/deployment/toml_editor.h"
+#include "apps/host/keys/set_key_epoch.h"
+#include "apps/host/revision/base_comment.h"
 #include "apps/host/revision/document.h"
+#include "apps/host/revision/settings.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/local_nodes.h"
 #include "apps/parley/server/change_client.h"
 #include "apps/parley/verbs/verb.h"
 #include "apps/text/json_writer.h"
 #include "apps/text/units.h"
+#include "core/text/text.h"
 
 namespace parley::verbs {
 namespace {
@@ -28,6 +34,9 @@ struct ApplyOptions {
   bool no_wait = false;
   bool json = false;
   bool is_confirmed = false;
+  std::optional<std::uint64_t> base;
+  std::optional<std::uint64_t> earlier_revision;
+  bool has_base_comment = false;
 };
 
 bool changes_nothing(const revision::ChangeView& plan) {
@@ -42,9 +51,8 @@ void print_change_plan(const revision::ChangeView& plan) {
     }
   }
   if (plan.details && !plan.details->edits.empty()) {
-    fmt::print(
-        "Changed keys (a node takes addresses, paths, limits and rules only from its own file):\n");
-    for (const std::string& edit : plan.details->edits) fmt::print("  {}\n", edit);
+    fmt::print("Changes:\n");
+    for (const std::string& edit : plan.details->edits) fmt::print("  {}\n", printable(edit));
   }
   std::string memory;
   for (const auto& [node, bytes] : plan.memory_bytes) {
@@ -69,6 +77,7 @@ void print_change_json(const revision::ChangeView& plan, const revision::ChangeV
   out.end_object().key("warnings").texts(plan.warnings).key("failure").text(last.failure);
   if (plan.details)
     out.key("edits").texts(plan.details->edits).key("losses").texts(plan.details->losses);
+  if (last.details) out.key("differences").texts(last.details->differences);
   fmt::print("{}", out.end_object().take());
 }
 
@@ -82,6 +91,13 @@ ApplyEnding ending_of_apply(const ApplyOptions& options, const revision::ChangeV
                             const revision::ChangeView& last) {
   const std::string name = "Revision " + std::to_string(plan.number);
   const bool has_waited = options.applies && !options.no_wait;
+  if (last.successor > 0) {
+    return {
+        "applying",
+        fmt::format("{} was followed or superseded by revision {}; see `parley config history`.",
+                    name, last.successor),
+        exit_code::undecided};
+  }
   if (has_waited && !last.is_settled) {
     return {"applying", name + " was not seen to finish. Repeat the command to follow it.",
             exit_code::undecided};
@@ -116,16 +132,78 @@ DeploymentReading read_applied_file(ApplyOptions& options) {
   DeploymentReading reading =
       read_deployment(SourceText{options.deployment, files.text}, schemas_of(scan),
                       {.check_secrets = false, .read_source = files.recorder(file)});
-  options.change.content = text_of(revision::encode_fields(files));
+  options.change.content = content_of(files);
   return reading;
 }
 
-/// Shows a destructive plan, and asks. Returns the query that limits the apply to that plan.
-Result<std::string> confirm_change(ChangeClient& client, std::string_view request,
-                                   bool& has_shown) {
+/// Moves the file's base comment into the options.
+Status take_base(ApplyOptions& options) {
+  revision::DocumentFiles files = revision::files_of(options.change.content);
+  const auto base = revision::base_of(files.text);
+  if (!base) return Error{base.error().code, options.deployment + ": " + base.error().message};
+  options.has_base_comment = base->has_value() && !options.cancels;
+  if (!options.base) options.base = *base;
+  files.text = revision::without_base(std::move(files.text));
+  options.change.content = content_of(files);
+  return {};
+}
+
+void refresh_base(const std::string& file, std::uint64_t number) {
+  const Result<std::string> text = read_text_file(file, limits::toml_size_max);
+  const Status written =
+      text ? rewrite_file(file, revision::with_base(*text, number)) : text.error();
+  if (written) return;
+  fmt::print(stderr, "parley: warning: change the base comment of {} to revision {} yourself: {}\n",
+             file, number, written.error().message);
+}
+
+/// Packs an earlier revision's file. It keeps the current key epoch, because older keys may have
+/// been retired for a reason.
+Status read_earlier_revision(ChangeClient& client, ApplyOptions& options) {
+  const auto history = client.history();
+  if (!history) return history.error();
+  const auto earlier = find_revision(*history, *options.earlier_revision);
+  if (!earlier) return earlier.error();
+  const auto epoch_in = [](const revision::DocumentFiles& files) {
+    const std::string value = revision::setting_in(
+        revision::settings_of(revision::tree_of_file(files.text)), "keys.epoch");
+    return static_cast<std::uint64_t>(
+        std::max<std::int64_t>(revision::value_of_setting(value).value_or(TomlValue{}).integer, 1));
+  };
+  revision::DocumentFiles files = revision::files_of(earlier->content);
+  const std::uint64_t epoch = epoch_in(revision::files_of(history->back().content));
+  if (epoch_in(files) != epoch) {
+    std::optional<std::string> text = with_key_epoch(files.text, epoch);
+    if (!text) {
+      return Error{ErrorCode::Configuration,
+                   "that revision has another [keys] epoch; get its file with `parley config get`, "
+                   "set the current epoch in it, and apply it"};
+    }
+    files.text = std::move(*text);
+  }
+  options.change.content = content_of(files);
+  if (!options.base) options.base = history->back().number;
+  return {};
+}
+
+std::string change_query(const ApplyOptions& options) {
+  const char* const login = std::getenv("SUDO_USER");
+  const passwd* const entry = ::getpwuid(::geteuid());
+  std::string user = entry == nullptr ? std::to_string(::geteuid()) : entry->pw_name;
+  if (login != nullptr && *login != '\0') user = std::string{login}.substr(0, 64);
+  std::erase_if(user, [](unsigned char each) {
+    return std::isalnum(each) == 0 && each != '.' && each != '-' && each != '_';
+  });
+  return "?details&user=" + user + (options.earlier_revision ? "&rollback" : "") +
+         (options.base ? "&base=" + std::to_string(*options.base) : "");
+}
+
+/// Shows a destructive plan, and asks. It limits the apply to that plan's base.
+Status confirm_change(ChangeClient& client, ApplyOptions& options, std::string_view request,
+                      bool& has_shown) {
   const Result<revision::ChangeView> base = client.current();
   if (!base) return base.error();
-  const Result<revision::ChangeView> plan = client.request("plan?details", request);
+  const Result<revision::ChangeView> plan = client.request("plan" + change_query(options), request);
   if (!plan) return plan.error();
   // A node of 0.3.0 names no losses.
   const auto removes_node = [](const std::string& step) { return step.starts_with("remove node"); };
@@ -141,7 +219,36 @@ Result<std::string> confirm_change(ChangeClient& client, std::string_view reques
     if (std::string answer; !std::getline(std::cin, answer) || answer != "yes")
       return Error{ErrorCode::Configuration, "nothing was changed"};
   }
-  return "?details&number=" + std::to_string(base->number + 1);
+  if (!options.base) options.base = base->number;
+  return {};
+}
+
+/// Packs the file or the earlier revision. The number is the exit code.
+std::variant<ChangeClient, int> prepare_change(ApplyOptions& options) {
+  if (options.earlier_revision) {
+    Result<ChangeClient> client = change_client_for(options.deployment, options.node);
+    const Status read = client ? read_earlier_revision(*client, options) : client.error();
+    if (!read) return fail(read.error(), options.json);
+    return std::move(*client);
+  }
+  const DeploymentReading reading = read_applied_file(options);
+  say_what_is_wrong(reading.diagnostics, reading.sources, options.json && !reading.ok());
+  if (!reading.ok()) return exit_code_of(reading);
+  if (!options.node.empty()) {
+    const auto known = chosen_nodes(*reading.deployment, {options.node});
+    if (!known) return fail(exit_code::usage, known.error().message, options.json);
+  }
+  if (const Status based = take_base(options); !based) return fail(based.error(), options.json);
+  ChangeClient client{*reading.deployment, options.node};
+  if (!options.base || options.cancels) return client;
+  // A node of 0.3.0 would ignore the base.
+  if (const auto view = client.current(); view && !view->details && view->number != *options.base) {
+    return fail(exit_code::configuration,
+                fmt::format("nothing was changed, because the cluster runs revision {}, not {}",
+                            view->number, *options.base),
+                options.json);
+  }
+  return client;
 }
 
 int plan_or_apply(ApplyOptions& options) {
@@ -151,25 +258,20 @@ int plan_or_apply(ApplyOptions& options) {
                 "--timeout: expected a duration such as 10m, found '" + options.timeout + "'",
                 options.json);
   }
-  const DeploymentReading reading = read_applied_file(options);
-  say_what_is_wrong(reading.diagnostics, reading.sources, options.json && !reading.ok());
-  if (!reading.ok()) return exit_code_of(reading);
-  if (!options.node.empty()) {
-    const auto known = chosen_nodes(*reading.deployment, {options.node});
-    if (!known) return fail(exit_code::usage, known.error().message, options.json);
-  }
-  ChangeClient client{*reading.deployment, options.node};
+  std::variant<ChangeClient, int> prepared = prepare_change(options);
+  if (const int* const code = std::get_if<int>(&prepared)) return *code;
+  auto& client = std::get<ChangeClient>(prepared);
   const std::string request{text_of(revision::encode_fields(options.change))};
   const bool asks = options.applies && !options.cancels && !options.json && !options.is_confirmed &&
                     ::isatty(STDIN_FILENO) == 1 && ::isatty(STDOUT_FILENO) == 1;
   bool has_shown = false;
-  const Result<std::string> query =
-      asks ? confirm_change(client, request, has_shown) : std::string{"?details"};
-  if (!query) return fail(query.error());
-  const std::string action = (options.applies ? "apply" : "plan") + *query;
+  const Status confirmed = asks ? confirm_change(client, options, request, has_shown) : Status{};
+  if (!confirmed) return fail(confirmed.error());
+  const std::string action = (options.applies ? "apply" : "plan") + change_query(options);
   const Result<revision::ChangeView> plan =
       client.request(options.cancels ? "cancel" : action, request);
   if (!plan) return fail(plan.error(), options.json);
+  if (options.applies && options.has_base_comment) refresh_base(options.deployment, plan->number);
   if (!options.json && !options.cancels && !has_shown) print_change_plan(*plan);
   const auto last = options.applies && !options.no_wait ? client.follow(*plan, *timeout) : plan;
   if (!last) return fail(last.error(), options.json);
@@ -178,6 +280,10 @@ int plan_or_apply(ApplyOptions& options) {
     print_change_json(*plan, *last, ending.state);
   } else if (!ending.sentence.empty()) {
     fmt::print("{}\n", ending.sentence);
+    if (last->details && !changes_nothing(*plan)) {
+      for (const std::string& line : last->details->differences)
+        fmt::print("Note: {}\n", printable(line));
+    }
   }
   return ending.code;
 }
@@ -194,6 +300,11 @@ std::shared_ptr<ApplyOptions> add_change_options(CLI::App& verb, Action& action)
   verb.add_option("--without", options->change.without,
                   "Node that is down, and that the change does not wait for (repeatable)")
       ->allow_extra_args(false);
+  verb.add_option("--revision", options->earlier_revision,
+                  "Use this revision of `parley config history` in place of the file's content");
+  verb.add_option(
+      "--if-revision", options->base,
+      "Refuse unless the cluster runs this revision (default: the file's base comment)");
   verb.add_option("-n,--node", options->node, "Node to ask (default: any on this machine)");
   verb.add_flag("--json", options->json, "Print the result as JSON");
   add_directories(verb, options->directories);
@@ -214,7 +325,7 @@ void add_plan(CLI::App& app, Action& action) {
 
 void add_apply(CLI::App& app, Action& action) {
   CLI::App* verb =
-      app.add_subcommand("apply", "Change the nodes, objects and programs of a running cluster");
+      app.add_subcommand("apply", "Change the nodes, objects and settings of a running cluster");
   verb->footer(
       "Example:\n  parley apply configs/kv.toml\n\n"
       "The cluster performs the change, so the command may be interrupted and repeated.\n"

@@ -6,6 +6,7 @@
 #include <thread>
 
 #include "apps/host/admin/admin_socket.h"
+#include "apps/host/deployment/read_deployment.h"
 #include "apps/host/http/http_client.h"
 #include "apps/host/http/http_parser.h"
 #include "core/text/text.h"
@@ -15,15 +16,16 @@ namespace {
 
 using revision::ChangeView;
 
-Result<ChangeView> ask_for_change(const std::filesystem::path& socket, const HttpQuestion& question,
-                                  Duration patience) {
+template <class Answer = ChangeView>
+Result<Answer> ask_for_change(const std::filesystem::path& socket, const HttpQuestion& question,
+                              Duration patience) {
   const Result<int> fd = connect_admin_socket(socket);
   if (!fd) return Error{ErrorCode::Unavailable, fd.error().message};
   const Result<HttpAnswer> answer = ask_http_over(*fd, socket.string(), question, patience);
   if (!answer) return Error{ErrorCode::Unavailable, answer.error().message};
   if (answer->status == 409) return Error{ErrorCode::Configuration, answer->body};
   if (answer->status == 503) return Error{ErrorCode::Unavailable, answer->body};
-  const auto view = revision::decode_fields<ChangeView>(view_of(answer->body));
+  const auto view = revision::decode_fields<Answer>(view_of(answer->body));
   if (answer->status == 200 && view) return *view;
   return Error{ErrorCode::Configuration,
                socket.string() + ": the node runs another release; upgrade all nodes first"};
@@ -46,7 +48,8 @@ Result<ChangeView> ChangeClient::current() {
                                         data_dir_ + "/run; run this command on the host of a " +
                                         "node that stays in the cluster, and as its user"};
   for (std::filesystem::path& socket : sockets_) {
-    Result<ChangeView> view = ask_for_change(socket, {.method = "GET", .path = "/revision"}, 5s);
+    Result<ChangeView> view =
+        ask_for_change(socket, {.method = "GET", .path = "/revision?details"}, 5s);
     if (!view && (best || view.error().code == ErrorCode::Unavailable)) continue;
     best = std::move(view);
     std::swap(socket, sockets_.front());
@@ -76,6 +79,15 @@ Result<ChangeView> ChangeClient::request(std::string_view action, std::string_vi
   }
 }
 
+Result<std::vector<revision::PastRevision>> ChangeClient::history() {
+  const Result<ChangeView> view = current();
+  if (!view) return view.error();
+  if (!view->details)
+    return Error{ErrorCode::Configuration, "the node runs another release; upgrade it first"};
+  return ask_for_change<std::vector<revision::PastRevision>>(
+      sockets_.front(), {.method = "GET", .path = "/revision/history"}, 60s);
+}
+
 Result<ChangeView> ChangeClient::follow(ChangeView change, Duration timeout) {
   using Clock = std::chrono::steady_clock;
   const Clock::time_point began = Clock::now();
@@ -92,7 +104,10 @@ Result<ChangeView> ChangeClient::follow(ChangeView change, Duration timeout) {
     }
     if (!view || view->version < change.version) continue;
     answered = Clock::now();
-    if (view->number != change.number) break;
+    if (view->number != change.number) {
+      change.successor = view->number;
+      break;
+    }
     for (std::uint64_t i = change.steps_done; i < view->steps_done; ++i) {
       fmt::print(stderr, "[{}/{}] done: {}\n", i + 1, view->steps.size(), view->steps[i]);
       printed = answered;
@@ -106,6 +121,29 @@ Result<ChangeView> ChangeClient::follow(ChangeView change, Duration timeout) {
                change.steps.size(), printable(detail));
   }
   return change;
+}
+
+Result<ChangeClient> change_client_for(const std::string& file, const std::string& node) {
+  Deployment places = configured_directories(file);
+  if (places.data_dir.empty()) {
+    return Error{ErrorCode::Configuration,
+                 file + ": expected a deployment file with [deployment] data_dir and [principals]"};
+  }
+  if (!node.empty() && std::ranges::count(places.principals, node, &PrincipalEntry::name) == 0)
+    places.principals.emplace_back().name = node;
+  return ChangeClient{places, node};
+}
+
+Result<revision::PastRevision> find_revision(const std::vector<revision::PastRevision>& history,
+                                             std::uint64_t number) {
+  std::string numbers;
+  for (const revision::PastRevision& each : history) {
+    if (each.number == number) return each;
+    numbers.append(numbers.empty() ? "" : ", ").append(std::to_string(each.number));
+  }
+  return Error{ErrorCode::Configuration,
+               fmt::format("--revision: expected one that this node has kept ({}), found {}",
+                           numbers, number)};
 }
 
 }  // namespace parley

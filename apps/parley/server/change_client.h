@@ -6,6 +6,7 @@
 
 #include <filesystem>
 
+#include "apps/control/revision/revision_history.h"
 #include "apps/host/revision/change_view.h"
 
 namespace parley {
@@ -19,6 +20,8 @@ class ChangeClient {
   Result<revision::ChangeView> current();
   /// `action`: plan, apply, members or cancel.
   Result<revision::ChangeView> request(std::string_view action, std::string_view body);
+  /// The oldest is first, and the current one is last.
+  Result<std::vector<revision::PastRevision>> history();
   /// Prints the progress on stderr until the change has settled, another has replaced it, or the
   /// time is over. A `timeout` of 0 is none.
   Result<revision::ChangeView> follow(revision::ChangeView change, Duration timeout);
@@ -27,5 +30,12 @@ class ChangeClient {
   std::string data_dir_;
   std::vector<std::filesystem::path> sockets_;
 };
+
+/// For a command that takes only the place of the nodes from the file, which may have errors.
+Result<ChangeClient> change_client_for(const std::string& file, const std::string& node);
+
+/// The error lists the revisions that there are.
+Result<revision::PastRevision> find_revision(const std::vector<revision::PastRevision>& history,
+                                             std::uint64_t number);
 
 }  // namespace parley

@@ -14,6 +14,7 @@
 #include "apps/host/startup/local_nodes.h"
 #include "apps/host/startup/opened_deployment.h"
 #include "apps/host/startup/revision_reader.h"
+#include "apps/parley/server/config_revisions.h"
 #include "apps/parley/server/startup_check.h"
 #include "apps/parley/verbs/verb.h"
 #include "apps/text/json_writer.h"
@@ -73,8 +74,9 @@ Status check_start(const ConfigOptions& options, const OpenedDeployment& opened,
   const auto stored = latest_revision(node_directories(opened.deployment, options.nodes));
   if (!stored) return stored.error();
   if (*stored == nullptr) return check_startup(opened, startup);
-  const Result<OpenedDeployment> applied = open_stored(
-      options.file, {options.directories.begin(), options.directories.end()}, opened, **stored);
+  const Result<OpenedDeployment> applied =
+      open_stored(options.file, {options.directories.begin(), options.directories.end()}, opened,
+                  **stored, options.nodes);
   if (!applied) return applied.error();
   const auto nodes = chosen_nodes(applied->deployment, options.nodes);
   startup.local_nodes = {};
@@ -199,7 +201,7 @@ void add_file(CLI::App* verb, const std::shared_ptr<ConfigOptions>& options) {
 }  // namespace
 
 void add_config(CLI::App& app, Action& action) {
-  CLI::App* config = app.add_subcommand("config", "Check and explain a deployment file");
+  CLI::App* config = app.add_subcommand("config", "Check, explain and fetch deployment files");
   config->require_subcommand(1);
   config->footer("Example:\n  parley config check configs/register.toml");
 
@@ -237,6 +239,7 @@ void add_config(CLI::App& app, Action& action) {
   verb->footer("Example:\n  parley config schema > deployment.schema.json");
   // JSON is all there is; scripts that pass it everywhere are right here too.
   verb->add_flag("--json", options->json)->group("");
+  add_config_revisions(*config, action);
 }
 
 }  // namespace parley::verbs

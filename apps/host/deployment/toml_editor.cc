@@ -1,0 +1,155 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/deployment/toml_editor.h"
+
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <algorithm>
+
+#include "apps/host/os/replace_file.h"
+
+namespace parley {
+namespace {
+
+std::size_t first_offset_of(std::string_view text) {
+  constexpr std::string_view mark = "\xEF\xBB\xBF";  // The byte order mark is in no column.
+  return text.starts_with(mark) ? mark.size() : 0;
+}
+
+std::optional<TomlValue> parse_edited(std::string_view text) {
+  Diagnostics ignored;
+  return parse_toml(text.substr(first_offset_of(text)), ignored);
+}
+
+const TomlValue* child_value(const TomlValue& parent, const std::string& key) {
+  for (std::size_t i = 0; i < parent.items.size(); ++i) {
+    if (std::to_string(i) == key) return &parent.items[i];
+  }
+  const TomlEntry* const entry = parent.find(key);
+  return entry == nullptr ? nullptr : &entry->value;
+}
+
+std::string dotted_key(const TomlEditor::Path& path) {
+  std::string text;
+  for (const std::string& key : path) text += (text.empty() ? "" : ".") + key;
+  return text;
+}
+
+}  // namespace
+
+TomlEditor::TomlEditor(std::string text)
+    : text_(std::move(text)), tree_(parse_edited(text_).value_or(TomlValue{})) {}
+
+const TomlValue* TomlEditor::find(const Path& path) const {
+  const TomlValue* value = &tree_;
+  for (const std::string& key : path) {
+    if (value != nullptr) value = child_value(*value, key);
+  }
+  return value;
+}
+
+void TomlEditor::set(const Path& path, const std::string& value) {
+  if (const TomlValue* const old = find(path))
+    return expect(splice(offset_of(old->span.begin), offset_of(old->span.end), value), path);
+  const Path parent{path.begin(), path.end() - 1};
+  const std::string entry = path.back() + " = " + value;
+  const TomlValue* const table = find(parent);
+  if (table == nullptr || !add_key(*table, entry))
+    append_table('[' + dotted_key(parent) + ']', entry);
+  expect(find(path) != nullptr, path);
+}
+
+void TomlEditor::append(const Path& path, const std::string& item) {
+  const TomlValue* const list = find(path);
+  if (list == nullptr || (list->kind == TomlValue::Kind::Array && list->items.empty()))
+    return set(path, '[' + item + ']');
+  if (list->kind == TomlValue::Kind::Array) {
+    const std::size_t end = offset_of(list->items.back().span.end);
+    return expect(splice(end, end, ", " + item), path);
+  }
+  const std::size_t begin = offset_of(list->span.begin);
+  set(path, '[' + text_.substr(begin, offset_of(list->span.end) - begin) + ", " + item + ']');
+}
+
+void TomlEditor::append_table(const std::string& header, const std::string& entries) {
+  const std::string gap = text_.ends_with('\n') ? "\n" : "\n\n";
+  expect(splice(text_.size(), text_.size(), gap + header + '\n' + entries + '\n'), {header});
+}
+
+Result<std::string> TomlEditor::result() const {
+  if (!status_) return status_.error();
+  return text_;
+}
+
+std::size_t TomlEditor::offset_of(SourcePlace place) const {
+  std::size_t at = first_offset_of(text_);
+  for (; place.line > 1 && at < text_.size(); --place.line)
+    at = std::min(text_.find('\n', at), text_.size() - 1) + 1;
+  const auto continues_character = [&] { return (view_of(text_)[at] & 0xC0U) == 0x80U; };
+  for (; place.column > 1 && at < text_.size(); --place.column) {
+    for (++at; at < text_.size() && continues_character();) ++at;
+  }
+  return at;
+}
+
+/// Returns false if only the headers of nested tables define the table.
+bool TomlEditor::add_key(const TomlValue& table, const std::string& entry) {
+  if (table.kind != TomlValue::Kind::Table) return false;
+  const auto is_inline = [&](const TomlValue& value) {
+    return text_[offset_of(value.span.begin)] == '{';
+  };
+  const auto add_line_after = [&](SourcePlace place, const std::string& line) {
+    const std::size_t end = std::min(text_.find_first_of("\r\n", offset_of(place)), text_.size());
+    return splice(end, end, '\n' + line);
+  };
+  if (is_inline(table)) {
+    const std::size_t end = text_.find_last_not_of(" \t", offset_of(table.span.end) - 2) + 1;
+    return splice(end, end, (table.entries.empty() ? " " : ", ") + entry);
+  }
+  if (table.entries.empty()) return add_line_after(table.span.begin, entry);
+  const TomlEntry& last = table.entries.back();
+  const std::size_t line = offset_of({last.key_span.begin.line, 1});
+  // The indentation, and the leading parts of a dotted key.
+  const std::string prefix = text_.substr(line, offset_of(last.key_span.begin) - line);
+  if (prefix.find('[') != std::string::npos) return false;
+  const TomlValue* value = &last.value;
+  while (!value->entries.empty() && !is_inline(*value)) value = &value->entries.back().value;
+  return add_line_after(value->span.end, prefix + entry);
+}
+
+bool TomlEditor::splice(std::size_t begin, std::size_t end, std::string inserted) {
+  if (text_.find("\r\n") != std::string::npos) {
+    for (std::size_t at = 0; (at = inserted.find('\n', at)) != std::string::npos; at += 2)
+      inserted.insert(at, 1, '\r');
+  }
+  std::string edited = text_.substr(0, begin) + inserted + text_.substr(end);
+  std::optional<TomlValue> tree = parse_edited(edited);
+  if (!tree) return false;
+  text_ = std::move(edited);
+  tree_ = *std::move(tree);
+  return true;
+}
+
+void TomlEditor::expect(bool edited, const Path& path) {
+  if (edited || !status_) return;
+  status_ = Error{ErrorCode::Configuration,
+                  "cannot edit " + dotted_key(path) + "; write its table with a header of its own"};
+}
+
+Status rewrite_file(const std::filesystem::path& file, const std::string& text) {
+  std::error_code error;
+  const std::filesystem::path real = std::filesystem::canonical(file, error);
+  struct stat facts {};
+  if (error || ::stat(real.c_str(), &facts) != 0) return Error{ErrorCode::Io, "it is gone"};
+  // replace_file writes to this name first, and keeps the mode and owner that it finds there.
+  const std::filesystem::path aside = real.string() + ".new";
+  std::filesystem::copy_file(real, aside, std::filesystem::copy_options::overwrite_existing, error);
+  if (error) return Error{ErrorCode::Io, error.message()};
+  Status written = ::chown(aside.c_str(), facts.st_uid, facts.st_gid) == 0
+                       ? replace_file(real, view_of(text))
+                       : Error{ErrorCode::Io, "its owner would change"};
+  if (!written) std::filesystem::remove(aside, error);
+  return written;
+}
+
+}  // namespace parley

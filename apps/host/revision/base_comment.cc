@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/revision/base_comment.h"
+
+#include <charconv>
+
+namespace parley::revision {
+namespace {
+
+constexpr std::string_view base_prefix = "# parley: base revision";
+
+std::size_t after_byte_order_mark(const std::string& text) {
+  return text.starts_with("\xEF\xBB\xBF") ? 3 : 0;
+}
+
+/// The offset of the comment's line; npos if there is none.
+std::size_t find_base(const std::string& text) {
+  for (std::size_t at = text.find(base_prefix); at != std::string::npos;
+       at = text.find(base_prefix, at + 1)) {
+    if (at == after_byte_order_mark(text) || text[at - 1] == '\n') return at;
+  }
+  return std::string::npos;
+}
+
+}  // namespace
+
+Result<std::optional<std::uint64_t>> base_of(const std::string& text) {
+  const std::size_t at = find_base(text);
+  if (at == std::string::npos) return std::optional<std::uint64_t>{};
+  const std::string line = text.substr(at, text.find_first_of("\r\n", at) - at);
+  const std::size_t begin =
+      std::min(line.find_first_not_of(" \t", base_prefix.size()), line.size());
+  const char* const end = line.data() + line.find_last_not_of(" \t") + 1;
+  std::uint64_t number = 0;
+  if (line.data() + begin < end) {
+    const auto [stop, failure] = std::from_chars(line.data() + begin, end, number);
+    if (failure == std::errc{} && stop == end) return std::optional{number};
+  }
+  return Error{ErrorCode::Configuration, "expected only a number after the comment '" +
+                                             std::string{base_prefix} + "'; correct or remove it"};
+}
+
+std::string without_base(std::string text) {
+  const std::size_t at = find_base(text);
+  if (at == std::string::npos) return text;
+  return text.erase(at, std::min(text.find('\n', at), text.size()) - at + 1);
+}
+
+std::string with_base(std::string text, std::uint64_t number) {
+  const std::string comment = std::string{base_prefix} + ' ' + std::to_string(number);
+  if (const std::size_t at = find_base(text); at != std::string::npos)
+    return text.replace(at, text.find_first_of("\r\n", at) - at, comment);
+  const char* const newline = text.find("\r\n") == std::string::npos ? "\n" : "\r\n";
+  return text.insert(after_byte_order_mark(text), comment + newline);
+}
+
+}  // namespace parley::revision

@@ -1,0 +1,156 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/revision/settings.h"
+
+#include <array>
+
+#include "apps/host/deployment/reading.h"
+
+namespace parley::revision {
+namespace {
+
+constexpr auto definition_tables =
+    std::to_array<std::string_view>({"groups", "topology", "oracle", "object", "program", "dapp"});
+
+/// Every other key has SettingScope::Cluster.
+constexpr auto setting_scopes = std::to_array<std::pair<std::string_view, SettingScope>>({
+    {"link", SettingScope::Rule},
+    {"authentication", SettingScope::Rule},
+    {"non_repudiation", SettingScope::Rule},
+    {"dissemination", SettingScope::Rule},
+    {"resp.object", SettingScope::Reference},
+    {"resp.serve", SettingScope::Reference},
+    {"backup.objects", SettingScope::Reference},
+    {"backup.nodes", SettingScope::Reference},
+    {"plugins.call_limit", SettingScope::Restart},
+    {"check.refinement", SettingScope::Restart},
+    {"check.programs", SettingScope::Restart},
+    {"resp.clock_skew_max", SettingScope::Restart},
+    {"tls.ca_file", SettingScope::Certificate},
+    {"tls.certificate_file", SettingScope::Certificate},
+    {"tls.key_file", SettingScope::Certificate},
+    {"resp.tls_certificate_file", SettingScope::Certificate},
+    {"resp.tls_key_file", SettingScope::Certificate},
+    {"deployment.name", SettingScope::Node},
+    {"deployment.data_dir", SettingScope::Node},
+    {"keys.directory", SettingScope::Node},
+    // Another node must not choose the code that this one loads, or the files that it overwrites.
+    {"plugins.directories", SettingScope::Node},
+    {"trace.file", SettingScope::Node},
+});
+
+std::string toml_string(const std::string& text) {
+  std::string quoted = "\"";
+  for (const std::uint8_t byte : view_of(text)) {
+    const bool is_plain = byte >= ' ' && byte != '"' && byte != '\\' && byte != 0x7F;
+    quoted +=
+        is_plain ? std::string(1, static_cast<char>(byte)) : "\\u00" + to_hex(ByteView{&byte, 1});
+  }
+  return quoted + '"';
+}
+
+std::string cluster_definition(const std::string& text) {
+  const TomlValue tree = tree_of_file(text);
+  std::string definition;
+  if (const TomlEntry* principals = tree.find("principals")) {
+    for (const TomlEntry& each : principals->value.entries) definition += each.key + ' ';
+  }
+  for (const std::string_view name : definition_tables) {
+    const TomlEntry* table = tree.find(name);
+    definition += '\n' + (table == nullptr ? "" : exact_text_of(table->value));
+  }
+  return definition;
+}
+
+void add_settings(const TomlValue& value, const std::string& key, int levels, SettingValues& out) {
+  if (levels == 0 || value.kind != TomlValue::Kind::Table) {
+    out[key] = exact_text_of(value);
+    return;
+  }
+  for (const TomlEntry& entry : value.entries)
+    add_settings(entry.value, key + '.' + entry.key, levels - 1, out);
+}
+
+/// Diagnostics quote the applied file, in which these positions would mean other lines.
+void forget_positions(TomlValue& value) {
+  value.span = {};
+  for (TomlValue& item : value.items) forget_positions(item);
+  for (TomlEntry& entry : value.entries) {
+    entry.key_span = {};
+    forget_positions(entry.value);
+  }
+}
+
+/// Without a value, it removes the key, and the tables that this leaves empty.
+void set_setting(TomlValue& table, std::string_view key, const std::optional<TomlValue>& value) {
+  const std::string name{key.substr(0, key.find('.'))};
+  auto entry = std::ranges::find(table.entries, name, &TomlEntry::key);
+  if (entry == table.entries.end()) entry = table.entries.insert(entry, TomlEntry{name, {}, {}});
+  if (name.size() < key.size()) {
+    set_setting(entry->value, key.substr(name.size() + 1), value);
+  } else {
+    entry->value = value.value_or(TomlValue{});
+  }
+  if (!value && entry->value.entries.empty()) table.entries.erase(entry);
+}
+
+}  // namespace
+
+SettingScope scope_of_setting(const std::string& key) {
+  for (const auto& [name, scope] : setting_scopes) {
+    if (name == key) return scope;
+  }
+  return SettingScope::Cluster;
+}
+
+TomlValue tree_of_file(const std::string& text) {
+  Diagnostics ignored;
+  return parse_toml(text, ignored).value_or(TomlValue{});
+}
+
+SettingValues settings_of(const TomlValue& tree) {
+  SettingValues values;
+  for (const TomlEntry& table : tree.entries) {
+    if (table.key == "schema" || std::ranges::count(definition_tables, table.key) > 0) continue;
+    add_settings(table.value, table.key, table.key == "principals" ? 2 : 1, values);
+  }
+  return values;
+}
+
+TomlValue with_settings(TomlValue tree, const SettingValues& values) {
+  const SettingValues present = settings_of(tree);
+  for (const std::string& key : differing_settings(present, values)) {
+    if (key == password_setting) continue;
+    if (key.starts_with("principals.")) {
+      const std::string address = key.substr(0, key.rfind('.')) + ".address";
+      if (!present.contains(address) || !values.contains(address)) continue;
+    }
+    set_setting(tree, key, value_of_setting(setting_in(values, key)));
+  }
+  return tree;
+}
+
+bool defines_same_cluster(const std::string& left, const std::string& right) {
+  return cluster_definition(left) == cluster_definition(right);
+}
+
+std::string exact_text_of(const TomlValue& value) {
+  if (value.kind == TomlValue::Kind::String) return toml_string(value.text);
+  if (value.kind > TomlValue::Kind::String) return toml_text(value);
+  std::string text;
+  for (const TomlValue& item : value.items)
+    text += (text.empty() ? "" : ", ") + exact_text_of(item);
+  for (const TomlEntry& entry : value.entries) {
+    const std::string key = valid_name(entry.key) ? entry.key : toml_string(entry.key);
+    text += (text.empty() ? "" : ", ") + key + " = " + exact_text_of(entry.value);
+  }
+  return value.kind == TomlValue::Kind::Array ? '[' + text + ']' : '{' + text + '}';
+}
+
+std::optional<TomlValue> value_of_setting(const std::string& text) {
+  TomlValue tree = tree_of_file("value = " + text);
+  if (tree.entries.empty()) return std::nullopt;
+  forget_positions(tree);
+  return std::move(tree.entries.front().value);
+}
+
+}  // namespace parley::revision

@@ -1,0 +1,205 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/startup/settings_plan.h"
+
+#include <chrono>
+
+#include "apps/host/keys/secrets.h"
+#include "apps/host/revision/change_view.h"
+#include "apps/host/revision/document.h"
+
+namespace parley {
+namespace {
+
+using revision::password_setting;
+using revision::setting_in;
+using revision::SettingScope;
+using revision::SettingValues;
+
+/// As a report and a message have it.
+std::string shown_setting(const SettingValues& values, const std::string& key) {
+  constexpr std::size_t shown_size_max = 300;
+  if (key == password_setting) return "(a password)";
+  const std::string text = values.contains(key) ? values.at(key) : revision::unset_setting;
+  return text.size() <= shown_size_max ? text : text.substr(0, shown_size_max) + "...";
+}
+
+bool is_taken_by_all(const std::string& key, const SettingValues& base,
+                     const SettingValues& wanted) {
+  const SettingScope scope = revision::scope_of_setting(key);
+  return scope < SettingScope::Certificate ||
+         (scope == SettingScope::Certificate && base.contains(key) != wanted.contains(key));
+}
+
+}  // namespace
+
+SettingsPlan::SettingsPlan(const revision::Revision& current, const revision::ApplyRequest& request,
+                           const revision::Survey& survey, const revision::NodeSettings& record)
+    : current_(current),
+      request_(request),
+      survey_(survey),
+      record_(record),
+      base_(current.number == 0 ? record.first : applied_settings(current)),
+      wanted_(revision::settings_of(
+          revision::tree_of_file(revision::files_of(request.change.content).text))) {
+  if (!current.applied) base_.erase(password_setting);
+}
+
+/// As in PeerTable::record_histories. The first apply fails if it needs a node that is silent.
+PrincipalSet SettingsPlan::nodes_of_earlier_release() const {
+  if (current_.histories) return {};
+  PrincipalSet nodes = current_.nodes_in(revision::NodeStage::Joined);
+  if (current_.version == 0) nodes &= survey_.live;
+  for (const auto& [node, facts] : survey_.local) nodes.erase(node);
+  return nodes;
+}
+
+Status SettingsPlan::prepare(const OwnFile& own) {
+  if (nodes_of_earlier_release().empty()) {
+    applied_ = current_.applied.value_or(revision::AppliedSettings{});
+    if (Status chosen = choose_password(own); !chosen) return chosen;
+  }
+  for (const std::string& key : revision::differing_settings(base_, wanted_)) {
+    if (is_taken_by_all(key, base_, wanted_)) changed_.insert(key);
+  }
+  // An edit that undoes a reload changes a setting too, although the revision has its value.
+  const SettingValues now = own.settings(record_, &current_);
+  for (const std::string& key : revision::differing_settings(record_.file, now)) {
+    const std::string wanted = setting_in(wanted_, key);
+    if (setting_in(now, key) != wanted || setting_in(record_.values, key) == wanted) continue;
+    needs_revision_ = true;
+    if (is_taken_by_all(key, record_.values, wanted_)) changed_.insert(key);
+  }
+  if (!applied_) return {};
+  // Revisions of release 0.3.0 have not recorded these changes.
+  for (const auto& [key, value] : wanted_) {
+    const bool names_instances = revision::scope_of_setting(key) == SettingScope::Reference;
+    if (current_.number > 0 && !current_.applied && names_instances && key.starts_with("resp."))
+      applied_->changed_in[key] = current_.number;
+  }
+  for (const std::string& key : changed_) applied_->changed_in[key] = current_.number + 1;
+  applied_->password_verifier = setting_in(wanted_, password_setting);
+  applied_->user = request_.user;
+  applied_->time_ms =
+      static_cast<std::uint64_t>(std::chrono::system_clock::now().time_since_epoch() / 1ms);
+  return {};
+}
+
+Status SettingsPlan::choose_password(const OwnFile& own) {
+  const std::string path = setting_in(wanted_, revision::auth_file_setting);
+  if (path.empty()) return {};
+  const std::string running = setting_in(base_, password_setting);
+  const Result<std::string> password =
+      request_.password ? *request_.password : own.read_password(wanted_);
+  if (!running.empty()) {
+    const bool is_same = password ? verifies_password(running, *password)
+                                  : path == setting_in(base_, revision::auth_file_setting);
+    // Nobody has touched this file since a later password replaced the one in it.
+    const std::string last_read = setting_in(record_.file, password_setting);
+    ignores_password_ = !is_same && password && !request_.password &&
+                        last_read != setting_in(record_.values, password_setting) &&
+                        verifies_password(last_read, *password);
+    wanted_[password_setting] = running;
+    if (is_same || ignores_password_ || request_.is_rollback) return {};
+  }
+  if (!password) return password.error();
+  const Result<std::string> verifier = make_password_verifier(*password);
+  if (!verifier) return verifier.error();
+  wanted_[password_setting] = *verifier;
+  needs_revision_ = !running.empty() ||
+                    !verifies_password(setting_in(record_.first, password_setting), *password);
+  return {};
+}
+
+void SettingsPlan::warn_of_scopes(std::vector<std::string>& warnings) const {
+  for (const std::string& key : revision::differing_settings(base_, wanted_)) {
+    if (!is_taken_by_all(key, base_, wanted_)) {
+      warnings.push_back("each node takes " + key + " only from its own file");
+    } else if (revision::scope_of_setting(key) == SettingScope::Restart) {
+      warnings.push_back(key + " takes effect at each node's restart");
+    } else if (key == "deployment.allow_founding") {
+      warnings.push_back("a node that has lost its disk reads " + key +
+                         " from its own file, so copy this file to every host");
+    }
+  }
+}
+
+void SettingsPlan::describe(revision::ChangePlan& plan) const {
+  if (ignores_password_) {
+    plan.warnings.emplace_back(
+        "the password file on this host is older than the cluster's password, which stays");
+  }
+  const bool is_new = plan.next.number > current_.number;
+  revision::Survey remaining = survey_;
+  for (auto& [node, facts] : remaining.local) {
+    std::erase_if(facts.own_settings, [&](const auto& each) {
+      return (is_new && applied_ && changed_.contains(each.first)) ||
+             (each.first != password_setting && each.second == shown_setting(wanted_, each.first));
+    });
+  }
+  std::ranges::copy(revision::differences_of_nodes(current_, remaining),
+                    std::back_inserter(plan.warnings));
+  if (!is_new) return;
+  const revision::DocumentFiles wanted = revision::files_of(request_.change.content);
+  revision::DocumentFiles running = revision::files_of(current_.documents.back().content);
+  SettingValues before = base_;
+  for (const std::string& key : changed_) {
+    if (setting_in(before, key) == setting_in(wanted_, key))
+      revision::copy_setting(before, record_.values, key);
+  }
+  plan.edits = revision::differences_between(
+      revision::with_settings(revision::tree_of_file(running.text), before),
+      revision::tree_of_file(wanted.text));
+  running.text = wanted.text;
+  std::ranges::copy(revision::differences_between(running, wanted), std::back_inserter(plan.edits));
+  if (changed_.contains(password_setting) && wanted_.contains(password_setting)) {
+    plan.edits.emplace_back(base_.contains(password_setting) || needs_revision_
+                                ? "the password changes"
+                                : "every node takes the password of this host");
+  }
+  if (applied_) return warn_of_scopes(plan.warnings);
+  plan.warnings.push_back(
+      "each node takes its settings and its password only from its own files, "
+      "because these nodes are down or run an earlier release: " +
+      current_.names_of(nodes_of_earlier_release()));
+}
+
+revision::LocalFacts local_facts_of(const revision::NodeSettings& record,
+                                    const SettingValues& started_with,
+                                    const revision::Revision* revision) {
+  constexpr std::size_t reported_max = 100;
+  revision::LocalFacts facts;
+  // Before the first apply, the nodes have no common file to compare with.
+  SettingValues applied;
+  SettingValues running = record.values;
+  if (revision == nullptr) {
+    std::erase_if(running, [](const auto& each) { return each.first.starts_with("principals."); });
+    running.erase(password_setting);
+  } else {
+    applied = applied_settings(*revision);
+    const std::string text = revision::files_of(revision->documents.back().content).text;
+    running =
+        revision::settings_of(revision::with_settings(revision::tree_of_file(text), record.values));
+    if (applied.contains(password_setting))
+      revision::copy_setting(running, record.values, password_setting);
+  }
+  for (const std::string& key : revision::differing_settings(running, applied)) {
+    if (is_taken_by_all(key, running, applied) && facts.own_settings.size() < reported_max)
+      facts.own_settings[key] = shown_setting(running, key);
+  }
+  for (const std::string& key : revision::differing_settings(
+           record.values, settings_to_run(record.values, started_with, applied)))
+    facts.awaiting_restart.push_back(key);
+  return facts;
+}
+
+SettingValues settings_to_run(SettingValues values, const SettingValues& started_with,
+                              const SettingValues& applied) {
+  for (const std::string& key : revision::differing_settings(values, started_with)) {
+    if (revision::scope_of_setting(key) == SettingScope::Restart &&
+        setting_in(values, key) == setting_in(applied, key))
+      revision::copy_setting(values, started_with, key);
+  }
+  return values;
+}
+
+}  // namespace parley

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The part of a plan that concerns settings: which keys an applied file changes on every node,
+// whether the password changes, and which values some nodes will keep.
+#pragma once
+
+#include "apps/host/revision/revision_source.h"
+#include "apps/host/startup/own_file.h"
+
+namespace parley {
+
+class SettingsPlan {
+ public:
+  /// `record` has followed `current`. The references outlive the change.
+  SettingsPlan(const revision::Revision& current, const revision::ApplyRequest& request,
+               const revision::Survey& survey, const revision::NodeSettings& record);
+
+  /// Compares the file with the revision. `own` is the file of the node that plans.
+  Status prepare(const OwnFile& own);
+  /// Whether the nodes would run other settings even if the file equals the applied one.
+  bool needs_revision() const { return needs_revision_; }
+  /// For the next revision. Nullopt while a node of release 0.3.0 could not decode it.
+  const std::optional<revision::AppliedSettings>& applied() const { return applied_; }
+  /// Adds the edits and the warnings.
+  void describe(revision::ChangePlan& plan) const;
+
+ private:
+  PrincipalSet nodes_of_earlier_release() const;
+  Status choose_password(const OwnFile& own);
+  void warn_of_scopes(std::vector<std::string>& warnings) const;
+
+  const revision::Revision& current_;
+  const revision::ApplyRequest& request_;
+  const revision::Survey& survey_;
+  const revision::NodeSettings& record_;
+  revision::SettingValues base_;
+  revision::SettingValues wanted_;
+  revision::SettingKeys changed_;
+  std::optional<revision::AppliedSettings> applied_;
+  bool needs_revision_ = false;
+  bool ignores_password_ = false;
+};
+
+/// What a node reports of its settings. `started_with` are those of its start. `revision` may be
+/// null.
+revision::LocalFacts local_facts_of(const revision::NodeSettings& record,
+                                    const revision::SettingValues& started_with,
+                                    const revision::Revision* revision);
+
+/// The values with which a process reads its revision: the record's, except those that an apply has
+/// changed and that need a restart.
+revision::SettingValues settings_to_run(revision::SettingValues values,
+                                        const revision::SettingValues& started_with,
+                                        const revision::SettingValues& applied);
+
+}  // namespace parley
