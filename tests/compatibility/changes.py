@@ -21,7 +21,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from typing import Any
 
-from servers import HOST, Reply, Servers, ask, read_reply, wait_until
+from servers import HOST, Reply, Servers, as_map, ask, read_reply, wait_until
 
 ROOT = Path(__file__).resolve().parents[2]
 BUILD = Path(sys.argv.pop(1)).resolve()
@@ -60,6 +60,7 @@ class Hosts(Servers):
         self.store = "journal"
         self.link = "tcp"
         self.tables = ""
+        self.resp = ""
         self.served: list[str] = []
         for index in range(len(self.ports)):
             (self.home(index) / "plugins").mkdir(parents=True)
@@ -72,7 +73,7 @@ class Hosts(Servers):
 deployment = {{ name = 'kv', data_dir = 'data' }}
 keys = {{ directory = '../keys' }}
 plugins = {{ directories = ['plugins'] }}
-resp = {{ object = 'kv', request_timeout = '30s', serve = {self.served} }}
+resp = {{ object = 'kv', request_timeout = '30s', serve = {self.served}{self.resp} }}
 groups = {{ replicas = {[f"r{index}" for index in self.members]} }}
 authentication = [{{ from = '*', mechanisms = ['hmac_sha256'] }}]
 link = [{{ from = '*', kind = '{self.link}' }}]
@@ -131,6 +132,21 @@ link = [{{ from = '*', kind = '{self.link}' }}]
 
     def log(self, index: int) -> str:
         return (self.folder / f"{index}.log").read_text(errors="replace")
+
+    def setting(self, index: int, name: str) -> Reply:
+        return as_map(ask(self.ports[index], f"CONFIG GET {name}")).get(name)
+
+    def put_password(self, password: str, *indexes: int) -> None:
+        for index in indexes:
+            file = self.home(index) / "password"
+            file.write_text(password + "\n")
+            file.chmod(0o600)
+
+    def accepting(self, password: str) -> list[int]:
+        for index in self.members:
+            port = self.ports[index]
+            wait_until(f"r{index} answers", lambda: "WRONGPASS" in str(ask(port, "AUTH none")))
+        return [each for each in self.members if ask(self.ports[each], f"AUTH {password}") == "OK"]
 
     def install_meter(self, indexes: list[int], *macros: str) -> None:
         built = self.folder / "meter.so"
@@ -225,6 +241,73 @@ class ChangeTest(unittest.TestCase):
         other = text.replace("'kv', data_dir = 'data'", f"'test', data_dir = '{file.parent}/data'")
         (hosts.home(4) / "kv.toml").write_text(other)
         self.assertIn("found one of 'test'", hosts.apply(4, status=78))
+
+    def test_applied_settings_reach_every_node_and_outlast_outdated_files(self) -> None:
+        hosts = self.hosts
+        hosts.begin()
+        hosts.resp = ", idle_timeout = '1h'"
+        hosts.write(2)
+        hosts.parley(2, "reload")
+        hosts.resp = ", clients_max = 77, clock_skew_max = '2s'"
+        hosts.write(0)
+        self.assertIn("resp.clients_max: (not set) -> 77", hosts.parley(0, "plan"))
+        output = hosts.apply(0)
+        self.assertIn('Note: r2 keeps resp.idle_timeout = "1h"', output)
+        self.assertIn("Note: r0, r1, r2 need a restart for resp.clock_skew_max", output)
+        hosts.parley(2, "reload")
+        hosts.resp = ", clients_max = 'many'"
+        hosts.write(1)
+        hosts.restart(1, 2)
+        for index in hosts.members:
+            hosts.expect(index, "GET first", "1")
+            self.assertEqual(hosts.setting(index, "maxclients"), "77")
+        self.assertEqual(hosts.setting(2, "timeout"), "3600")
+        differences = json.loads(hosts.apply(0, "--json"))["differences"]
+        self.assertIn("r0 needs a restart for resp.clock_skew_max", differences)
+        hosts.restart(2, wipes=True)
+        hosts.expect(2, "GET first", "1")
+        self.assertEqual(hosts.setting(2, "maxclients"), "77")
+
+    def test_an_applied_password_replaces_the_old_one_for_good(self) -> None:
+        hosts = self.hosts
+        hosts.begin()
+        hosts.resp = ", auth_file = 'password'"
+        hosts.write(0, 1)
+        hosts.put_password("old-secret", 0, 1)
+        hosts.apply(0)
+        self.assertEqual(hosts.accepting("old-secret"), [0, 1, 2])
+        hosts.put_password("new-secret", 0)
+        self.assertIn("the password changes", hosts.apply(0))
+        hosts.parley(1, "reload")
+        hosts.restart(1, 2)
+        self.assertEqual(hosts.accepting("new-secret"), [0, 1, 2])
+        self.assertIn("older than the cluster's password", hosts.apply(1, "--renew", "kv"))
+        hosts.apply(1, "--revision", "1")
+        self.assertEqual(hosts.accepting("old-secret"), [])
+        for file in hosts.folder.glob("*/data/**/*"):
+            if file.is_file() and file.stat().st_size < 100_000:
+                self.assertNotIn(b"-secret", file.read_bytes(), file)
+
+    def test_revisions_are_listed_fetched_and_applied_again(self) -> None:
+        hosts = self.hosts
+        hosts.begin()
+        hosts.parley(1, "config get", "--output", "kv.toml")
+        hosts.resp = ", clients_max = 77"
+        hosts.write(0)
+        hosts.apply(0, "--if-revision", "0")
+        self.assertIn("resp.clients_max: (not set) -> 77", hosts.apply(1, status=78))
+        hosts.parley(1, "config get", "--output", "kv.toml")
+        file = hosts.home(1) / "kv.toml"
+        file.write_text(file.read_text().replace("= 77", "= 88"))
+        hosts.apply(1)
+        self.assertTrue(file.read_text().startswith("# parley: base revision 2\n"))
+        hosts.apply(0, "--if-revision", "1", status=78)
+        history = json.loads(hosts.parley(2, "config history", "--json"))
+        self.assertEqual([each["revision"] for each in history], [0, 1, 2])
+        self.assertEqual(history[2]["edits"], ["resp.clients_max: 77 -> 88"])
+        self.assertIn("(0, 1, 2), found 7", hosts.apply(2, "--revision", "7", status=78))
+        hosts.apply(2, "--revision", "1")
+        self.assertEqual([hosts.setting(index, "maxclients") for index in range(3)], ["77"] * 3)
 
     def test_nodes_come_and_go_by_name(self) -> None:
         hosts = self.hosts
@@ -421,6 +504,19 @@ class ChangeTest(unittest.TestCase):
         hosts.kill(1)
         hosts.parley(1, "objects salvage", "kv", "data/r1", "kv.state")
         self.assertIn(b"first", (hosts.home(1) / "kv.state").read_bytes())
+
+    def test_a_move_to_memory_keeps_the_last_durable_copy_until_it_is_named(self) -> None:
+        hosts = self.hosts
+        hosts.begin()
+        hosts.store = "memory"
+        hosts.write()
+        self.assertIn("stays on disk", hosts.apply(0))
+        hosts.kill(1)
+        hosts.parley(1, "objects salvage", "kv", "data/r1", "kv.state")
+        self.assertIn(b"first", (hosts.home(1) / "kv.state").read_bytes())
+        hosts.apply(0, "--delete", "kv", "--without", "r1")
+        hosts.kill(0)
+        hosts.parley(0, "objects salvage", "kv#1", "data/r0", "kv.state", status=78)
 
     def test_renewal_repairs_a_backend_that_cannot_recover(self) -> None:
         hosts = self.hosts
