@@ -299,7 +299,9 @@ groups:
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleyconfigurationdiffers"
 
       - alert: ParleyReloadRefused
-        expr: parley_config_last_reload_successful == 0
+        expr: >-
+          parley_config_last_reload_successful == 0
+          or max without (sha256, state) (parley_followed_file_info{state="refused"})
         for: 5m
         labels: { severity: warning }
         annotations:

@@ -139,6 +139,23 @@ tests:
               runbook_url: "/user/runbooks/alerts-links.html#parleyreloadrefused"
       - { eval_time: 18m, alertname: ParleyReloadRefused, exp_alerts: [] }
 
+  - name: a followed file that the cluster refuses, until it is rolled back
+    interval: 1m
+    input_series:
+      - { series: 'parley_followed_file_info{job="parley", instance="r1", sha256="a", state="applied"}', values: "1x4 stale _x9 1x5" }
+      - { series: 'parley_followed_file_info{job="parley", instance="r1", sha256="b", state="refused"}', values: "_x5 1x9 stale" }
+    alert_rule_test:
+      - { eval_time: 7m, alertname: ParleyReloadRefused, exp_alerts: [] }
+      - eval_time: 12m
+        alertname: ParleyReloadRefused
+        exp_alerts:
+          - exp_labels: { severity: warning, job: parley, instance: r1 }
+            exp_annotations:
+              summary: "r1 refused to reload its configuration"
+              description: "It still runs the previous one, and may fail at its next start. Its log gives the reason."
+              runbook_url: "/user/runbooks/alerts-links.html#parleyreloadrefused"
+      - { eval_time: 18m, alertname: ParleyReloadRefused, exp_alerts: [] }
+
   - name: one store is repaired at once, and another stays damaged
     interval: 1m
     input_series:

@@ -35,6 +35,10 @@ Result<std::string> make_password_verifier(std::string_view password) {
   return salted_password(text_of(*salt), password);
 }
 
+std::string make_password_verifier(std::string_view password, std::string_view salt) {
+  return salted_password(salt.substr(0, password_salt_size), password);
+}
+
 bool verifies_password(std::string_view verifier, std::string_view password) {
   constexpr std::size_t password_size_max = 512;
   return verifier.size() > password_salt_size && !password.empty() &&

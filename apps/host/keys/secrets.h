@@ -16,6 +16,8 @@ struct RespSettings;
 
 /// A salted PBKDF2 hash, which checks the password and does not reveal it.
 Result<std::string> make_password_verifier(std::string_view password);
+/// The same with a given salt, so that two nodes can compare their passwords.
+std::string make_password_verifier(std::string_view password, std::string_view salt);
 bool verifies_password(std::string_view verifier, std::string_view password);
 
 /// The password that clients must send under these settings.

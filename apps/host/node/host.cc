@@ -13,6 +13,7 @@
 #include "apps/host/code/watchdog.h"
 #include "apps/host/guards/refinement_guard.h"
 #include "apps/host/node/node_runtime.h"
+#include "apps/host/node/process_follower.h"
 #include "apps/host/os/log.h"
 #include "apps/host/os/memory_limits.h"
 #include "apps/host/os/sd_notify.h"
@@ -97,6 +98,8 @@ struct Host::State {
     if (number == SIGHUP) return reload({}, [](const ReloadOutcome&) {});
     if (signalled) std::_Exit(128 + number);
     signalled = true;
+    if (follower && number == SIGTERM && !stopping)
+      return follower->terminate([this] { stop_nodes(); });
     stop_nodes();
   }
 
@@ -119,7 +122,7 @@ struct Host::State {
   }
 
   void stop_nodes(bool then_restart = false) {
-    restarts = then_restart && (restarts || !stopping);
+    restarts = then_restart && !signalled && (restarts || !stopping);
     if (std::exchange(stopping, true)) return;
     if (!restarts) notify("STOPPING=1");
     if (restarts) watchdog.on_restarting();
@@ -133,6 +136,7 @@ struct Host::State {
   EventLoop loop;  // Of the thread that calls run: signals, and what nodes report.
   std::map<PrincipalId, std::unique_ptr<NodeRuntime>> nodes;
   Reloader reloader{loop, nodes, options.tables, options.reload};
+  std::optional<ProcessFollower> follower;
   Watchdog watchdog{loop, options.tables->deployment.plugin_call_limit, options.owns_process};
   Workers workers{workers_count};  // Gone before the nodes whose frames it checks.
   Status status;
@@ -199,6 +203,11 @@ Status Host::run() {
     if (reloads) signals.push_back(SIGHUP);
     state_->loop.handle_signals(signals,
                                 [state = state_.get()](int number) { state->on_signal(number); });
+  }
+  if (const HostOptions& options = state_->options; options.follows_file) {
+    state_->follower.emplace(state_->loop, state_->nodes, state_->reloader,
+                             *options.reload.revisions,
+                             revision::FileWatcher{options.reload.file, *options.follows_file});
   }
   for (auto& [id, node] : state_->nodes) node->start();
   if (reloads) {

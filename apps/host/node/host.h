@@ -36,6 +36,8 @@ struct HostOptions {
   /// Whether the caller opens and runs a new host if `run` ends with Host::wants_restart.
   bool can_restart = false;
   bool forces_founding = false;  ///< See Founding::Forced.
+  /// With `parley run --follow`: the plugin directories of the command. It needs `reload`.
+  std::optional<std::vector<std::filesystem::path>> follows_file{};
 };
 
 /// Keeps a SIGHUP pending until Host::run can reload. Call it before any thread is started.

@@ -13,6 +13,8 @@
 #include "apps/host/languages/languages.h"
 #include "apps/host/node/control_metrics.h"
 #include "apps/host/node/disk_monitor.h"
+#include "apps/host/node/node_follower.h"
+#include "apps/host/node/node_reporter.h"
 #include "apps/host/node/node_service.h"
 #include "apps/host/node/reload_status.h"
 #include "apps/host/node/service_host.h"
@@ -265,6 +267,11 @@ void add_object_figures(MetricsText& out, ObjectService& objects, const NodeHeal
 
 }  // namespace
 
+void NodeService::tell_of(const NodeFollower& follower) {
+  follower_ = &follower;
+  reporter_->tell_of(follower);
+}
+
 std::string NodeService::metrics() const {
   const DriverStatistics& driver = driver_.statistics();
   MetricsText out;
@@ -295,6 +302,7 @@ std::string NodeService::metrics() const {
   if (client_port_ != nullptr) client_port_->add_metrics(out);
   objects_.add_metrics(out);
   if (reloads_ != nullptr) reloads_->add_metrics(out);
+  if (follower_ != nullptr) follower_->add_metrics(out);
   if (control_.disk() != nullptr) disk_->add_metrics(out, *control_.disk());
   if (proofs_ != nullptr) proofs_->add_metrics(out);
   out.process();

@@ -8,6 +8,7 @@
 #include "apps/control/status/summary.h"
 #include "apps/host/dashboard/resource_use.h"
 #include "apps/host/dashboard/status_json.h"
+#include "apps/host/node/node_follower.h"
 #include "apps/host/node/object_call.h"
 #include "apps/host/os/recent_events.h"
 
@@ -106,6 +107,7 @@ void NodeReporter::add_port_facts(dashboard::NodeReport& made) const {
   const std::int64_t now = std::chrono::system_clock::now().time_since_epoch() / 1s;
   if (const TlsIdentity* const identity = parts_.links.tls().identity())
     made.certificate_seconds_left["link"] = identity->expiry() - now;
+  if (follower_ != nullptr) follower_->add_to(made);
   if (client_port_ == nullptr) return;
   made.refused_for_memory = SteadyClock::now() < report_refusal_until_ ||
                             client_port_->load().memory_refusals > memory_refusals_;

@@ -37,6 +37,7 @@ class NodeReporter {
   bool on_frame(PrincipalId from, ByteView frame) { return exchange_.on_frame(from, frame); }
   void serve_status(HttpListener::Respond respond);
   void tell_of(const ClientPort* port) { client_port_ = port; }
+  void tell_of(const NodeFollower& follower) { follower_ = &follower; }
   /// As NodeEnvironment::add_port_facts.
   void add_port_facts(dashboard::NodeReport& made) const;
 
@@ -51,6 +52,7 @@ class NodeReporter {
 
   Parts parts_;
   const ClientPort* client_port_ = nullptr;
+  const NodeFollower* follower_ = nullptr;
   std::uint64_t memory_refusals_ = 0;  ///< At the latest sample.
   Time report_refusal_until_{};
   dashboard::LoadHistory load_;

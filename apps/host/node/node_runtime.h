@@ -77,6 +77,7 @@ class NodeRuntime {
   }
   ProgramPorts& programs() { return *programs_; }
   CallMonitor& calls() { return *calls_; }
+  NodeService& service() { return *service_; }
 
   /// Any thread. Does all of a reload that can fail, and changes nothing. The result applies the
   /// reload on the node's thread.

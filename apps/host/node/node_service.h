@@ -38,6 +38,7 @@
 namespace parley {
 
 class DiskMonitor;
+class NodeFollower;
 class NodeReporter;
 class ReloadStatus;
 class StateExports;
@@ -77,6 +78,7 @@ class NodeService {
   void tell_of(const ReloadStatus& reloads) { reloads_ = &reloads; }
   void tell_of(StoredProofs& proofs) { proofs_ = &proofs; }
   void tell_of(const DiskMonitor& disk) { disk_ = &disk; }
+  void tell_of(const NodeFollower& follower);
 
   /// Effect: they are served, too. They outlive this.
   void serve(ProgramPorts& programs) { programs_ = &programs; }
@@ -88,6 +90,7 @@ class NodeService {
     return control_.unready_because(only);
   }
   const NodeHealth& health() const { return control_.health(); }
+  NodeControl& control() { return control_; }
   std::string metrics() const;
 
  private:
@@ -120,6 +123,7 @@ class NodeService {
   const DiskMonitor* disk_ = nullptr;
   StoredProofs* proofs_ = nullptr;
   const ReloadStatus* reloads_ = nullptr;
+  const NodeFollower* follower_ = nullptr;
   ProgramPorts* programs_ = nullptr;
   NodeReporter* reporter_ = nullptr;
 };

@@ -22,6 +22,7 @@ struct RunOptions {
   std::vector<std::string> nodes;
   std::vector<std::string> directories;
   bool forces_founding = false;
+  bool follows = false;
 };
 
 void announce(const PrincipalEntry& principal) {
@@ -46,6 +47,7 @@ std::optional<int> run_once(const RunOptions& options) {
   RunningDeployment file{options.deployment,
                          {options.directories.begin(), options.directories.end()}};
   file.join_with({.owns_process = true, .forces_founding = options.forces_founding});
+  if (options.follows) file.follow_file();
   const auto opening = file.open(options.nodes);
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   const OpenedDeployment& opened = std::get<OpenedDeployment>(opening);
@@ -60,6 +62,8 @@ std::optional<int> run_once(const RunOptions& options) {
   Result<HostOptions> setup = host_options(file, opened, *tables, *nodes, options.nodes.empty());
   if (!setup) return fail(setup.error());
   setup->forces_founding = options.forces_founding;
+  if (options.follows)
+    setup->follows_file.emplace(options.directories.begin(), options.directories.end());
   setup->ready = [&](PrincipalId node) { announce(deployment.principals[node.value]); };
   setup->can_restart = true;
   Result<std::unique_ptr<Host>> host = Host::open(std::move(*setup));
@@ -95,6 +99,8 @@ void add_run(CLI::App& app, Action& action) {
   verb->add_flag(
       "--force-founding", options->forces_founding,
       "Found a new cluster with a majority of the initial members, without the standbys");
+  verb->add_flag("--follow", options->follows,
+                 "Apply the file whenever a majority of the nodes sees the same change of it");
   add_directories(*verb, options->directories);
   verb->callback([&action, options] { action = [options] { return run(*options); }; });
 }

@@ -41,7 +41,14 @@ int exit_code_for(dashboard::ClusterHealth health) {
 int print_status(const StatusOptions& options) {
   const DeploymentReading reading = read_without_secrets(options.deployment, options.directories);
   say_what_is_wrong(reading.diagnostics, reading.sources, options.json && !reading.ok());
-  if (!reading.ok()) return exit_code_of(reading);
+  if (!reading.ok()) {
+    // The nodes do not depend on the file, so they may be running.
+    const auto status = options.json
+                            ? std::nullopt
+                            : query_local_status(configured_directories(options.deployment));
+    if (status) static_cast<void>(std::fputs(status_text(*status).c_str(), stdout));
+    return exit_code_of(reading);
+  }
   const bool redraws = options.watch && !options.json && ::isatty(STDOUT_FILENO) == 1;
   for (;;) {
     const dashboard::ClusterStatus status = query_status(*reading.deployment);

@@ -113,6 +113,14 @@ void add_answer(ClusterStatus& status, const std::string& node, Result<ClusterSt
 
 }  // namespace
 
+std::optional<ClusterStatus> query_local_status(const Deployment& places) {
+  for (PrincipalId node{0}; node.value < places.principals.size(); ++node.value) {
+    const Result<HttpAnswer> answer = request_status(places, node);
+    if (answer && answer->status == 200) return dashboard::decode_status(answer->body);
+  }
+  return std::nullopt;
+}
+
 ClusterStatus query_status(const Deployment& deployment) {
   const auto name = [&](PrincipalId node) { return deployment.principals[node.value].name; };
   ClusterStatus status{.deployment = deployment.name,

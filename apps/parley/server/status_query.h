@@ -12,4 +12,7 @@ namespace parley {
 /// If no node answers, the status says so and gives the reason for each.
 dashboard::ClusterStatus query_status(const Deployment& deployment);
 
+/// Asks only the administration sockets. `places` is as configured_directories returns it.
+std::optional<dashboard::ClusterStatus> query_local_status(const Deployment& places);
+
 }  // namespace parley
