@@ -4,7 +4,8 @@
 # Usage: chart.sh BUILD_DIRECTORY
 #
 # Validates configs/kubernetes with Helm and against a real API server, which listens on the
-# loopback interface of a private network namespace. No controller runs, so no pod is created.
+# loopback interface of a private network namespace. release.sh then installs and changes a release
+# there, with the programs of the build directory.
 # shellcheck source=/dev/null
 source "$(dirname "$0")/steps.sh"
 if ! available helm kubectl; then
@@ -16,6 +17,12 @@ cd "${work:?}" || exit
 
 chart=${source_dir:?}/configs/kubernetes/parley
 export KUBECONFIG=$work/kubeconfig HOME=$work
+# A build of only parley_node suffices.
+mkdir bin
+for program in parley_node parley; do
+  [[ ! -x ${build:?}/bin/$program ]] || ln -sf "$build/bin/$program" bin/parley
+done
+PATH=$work/bin:$PATH
 every_value=(--set 'replicas=5,store=rocksdb,antiAffinity=preferred'
   --set 'serviceMonitor.enabled=true,serviceMonitor.labels.release=prometheus,keys.epoch=2'
   --set 'resp.clients_max=1000000,resp.memory_quota=1GiB,persistence.storageClass=fast'
@@ -44,19 +51,31 @@ check_optional_values() {
   refuses pluginVolume helm template parley "$chart" --set pluginVolume.claimName=plugins
 }
 
+# The chart's schema must accept every table and every key of [resp] that a value may set.
+check_schema() {
+  diff <(parley config schema | jq '.properties | [
+      keys - ["object", "schema"], (.resp.properties | keys - ["object", "auth_file"])]') \
+    <(jq '.properties | [(.config.propertyNames.enum | sort), (.resp.properties | keys)]' \
+      "$chart/values.schema.json")
+}
+
 check_offline() {
   helm lint --strict "$chart"
   helm lint --strict "$chart" "${every_value[@]}"
   refuses replicas helm template parley "$chart" --set replicas=2
   refuses replicaCount helm template parley "$chart" --set replicaCount=5
+  refuses memory_quota helm template parley "$chart" --set resp.memory_quota=lots
+  refuses data_dir helm template parley "$chart" --set config.deployment.data_dir=/data
+  refuses 'valid TOML' helm template parley "$chart" --set 'extraConfig=[log]'
+  check_schema
   helm template big "$chart" "${every_value[@]}" --show-only templates/configmap.yaml |
     kubectl annotate --local -f - a=b -o 'jsonpath={.data.parley\.toml}' >big.toml
   (umask 077 && echo secret >redis.password)
   sed -i "s,/run/parley,$work," big.toml
-  prints big-4 "${build:?}/bin/parley" config show big.toml
+  prints big-4 parley config show big.toml
   # The chart, the compose file and the Jobs name the image of this version.
   local version file
-  version=$("$build/bin/parley" --version)
+  version=$(parley --version)
   for file in <(helm template parley "$chart") "$source_dir"/configs/{kubernetes,container}/*.yaml
   do
     grep -q -F "${version/ /:}" "$file" || fail "$file: expected the image ${version/ /:}"
@@ -73,7 +92,8 @@ start_api_server() {
   etcd --data-dir etcd >logs/etcd 2>&1 &
   kube-apiserver --etcd-servers http://127.0.0.1:2379 --cert-dir certificates \
     --bind-address 127.0.0.1 --advertise-address 127.0.0.1 --endpoint-reconciler-type none \
-    --service-cluster-ip-range 192.0.2.0/24 --token-auth-file tokens.csv \
+    --service-cluster-ip-range 198.51.100.0/24 --token-auth-file tokens.csv \
+    --disable-admission-plugins ServiceAccount --enable-priority-and-fairness=false \
     --service-account-issuer test --service-account-key-file accounts.pem \
     --service-account-signing-key-file accounts.pem >logs/kube-apiserver 2>&1 &
   kubectl config set-cluster test --server https://127.0.0.1:6443 \
@@ -117,25 +137,16 @@ check_against_server() {
   accepts <"$source_dir/configs/kubernetes/simulate.yaml"
 }
 
-install_and_upgrade() {
-  local selector checksum=(kubectl get statefulset parley
-    -o 'jsonpath={.spec.template.metadata.annotations.checksum/config}')
-  helm install parley "$chart" --set serviceMonitor.enabled=true
-  selector=$(kubectl get servicemonitor parley -o json |
+check_service_monitor() {
+  local selector
+  helm install watched "$chart" --set serviceMonitor.enabled=true
+  selector=$(kubectl get servicemonitor watched -o json |
     jq -r '.spec.selector.matchLabels | to_entries | map("\(.key)=\(.value)") | join(",")')
-  [[ $(kubectl get services -l "$selector" -o name) == service/parley-peers ]] ||
+  [[ $(kubectl get services -l "$selector" -o name) == service/watched-peers ]] ||
     fail "the ServiceMonitor must select only the headless service"
-  "${checksum[@]}" >before
-  # No controller runs the Jobs of the hooks. image.sh runs their commands.
-  helm upgrade parley "$chart" --no-hooks --set replicas=5,store=rocksdb,objects.jobs.type=queue
-  [[ $("${checksum[@]}") == "$(<before)" ]] || fail "new nodes and objects must replace no pod"
-  refuses pre-upgrade helm upgrade parley "$chart" --set replicas=3 --timeout 2s
-  prints 5 kubectl get statefulset parley -o 'jsonpath={.spec.replicas}'
-  helm upgrade parley "$chart" --no-hooks --set log.level=debug
-  [[ $("${checksum[@]}") != "$(<before)" ]] || fail "a new configuration must replace the pods"
-  kubectl annotate configmap parley 'parley/fixed-values=replicas=3 store=journal'
-  refuses 'upgrade the chart first' helm upgrade parley "$chart" --set replicas=5
-  helm uninstall parley
+  kubectl annotate configmap watched 'parley/fixed-values=replicas=3 store=journal'
+  refuses 'upgrade the chart first' helm upgrade watched "$chart" --set replicas=5
+  helm uninstall watched
 }
 
 step "Helm accepts the chart and refuses wrong values; Parley accepts its TOML" check_offline
@@ -146,4 +157,9 @@ if ! available etcd kube-apiserver openssl; then
 fi
 step "an API server" start_api_server
 step "it accepts the chart and the Jobs, under the restricted standard" check_against_server
-step "the chart installs and upgrades, and removes no pod before its hook" install_and_upgrade
+step "the ServiceMonitor selects the headless service" check_service_monitor
+if ! available kube-controller-manager python3 redis-cli; then
+  skip "a running release needs kube-controller-manager, python3 and redis-cli"
+  exit 0
+fi
+source "$source_dir/tests/packaging/release.sh"

@@ -76,10 +76,9 @@ probe() {
   get "$1" "$port" "$path"
 }
 
-# render_chart HELM_OPTION...
 render_chart() {
   helm template parley "$configs/kubernetes/parley" --namespace store \
-    --set backupVolume.persistentVolumeClaim.claimName=backups "$@" | as_json >chart.json
+    --set backupVolume.persistentVolumeClaim.claimName=backups | as_json >chart.json
   jq '.[] | select(.kind == "StatefulSet").spec.template.spec' chart.json >pod.json
 }
 
@@ -96,7 +95,7 @@ write_config_map() {
 # prepare_pod POD SPEC CHART_FILE: a new pod keeps only its data, and gets the ConfigMap and Secret.
 prepare_pod() {
   local volume
-  for volume in config next bundles keys data backups; do new_volume "volumes/$1/$volume" "$2"; done
+  for volume in config bundles keys data backups; do new_volume "volumes/$1/$volume" "$2"; done
   find "volumes/$1"/{config,bundles,keys} -mindepth 1 -delete
   write_config_map "$3" parley "volumes/$1/config"
   install -m "$(printf %o "$(jq '.volumes[].secret.defaultMode // empty' "$2")")" \
@@ -109,63 +108,15 @@ start_pod() {
   run_container start "$1" pod.json '.containers[0]' "{\"metadata.name\": \"$1\"}"
 }
 
-# run_hook pre|post INSTALLED_CHART_FILE
-run_hook() {
-  local claim
-  jq --arg name "parley-$1" '.[] | select(.kind == "Job" and .metadata.name == $name)
-    | .spec.template.spec' chart.json >hook.json
-  claim=$(jq -r '.volumes[] | select(.name == "data").persistentVolumeClaim.claimName' hook.json)
-  mkdir -p volumes/hook
-  ln -sfn "../${claim#data-}/data" volumes/hook/data
-  prepare_pod hook hook.json "$2"
-  write_config_map chart.json "parley-$1" volumes/hook/next
-  run_container on hook hook.json '.containers[0]' '{}'
-}
-
-# upgrade HELM_OPTION...: what Helm and the controllers do if the template of the pods is unchanged.
-upgrade() {
-  local index before after replicas='.[] | select(.kind == "StatefulSet").spec.replicas'
-  cp chart.json installed.json
-  render_chart "$@"
-  run_hook pre installed.json || { mv installed.json chart.json && return 1; }
-  before=$(jq "$replicas" installed.json)
-  after=$(jq "$replicas" chart.json)
-  for ((index = 0; index < before || index < after; ++index)); do
-    if ((index >= before)); then
-      start_pod "parley-$index"
-    elif ((index >= after)); then
-      is_idle "parley-$index" || stop "parley-$index" TERM
-    else
-      write_config_map chart.json parley "volumes/parley-$index/config"
-    fi
-  done
-  run_hook post chart.json
-  eventually prints "$after of $after nodes are ready" in_pod status /etc/parley/parley.toml
-  prints hello redis "parley-$((after - 1))" 127.0.0.1 "$password" GET greeting
-}
-
 in_pod() { on parley-0 --as "$(instruction USER)" parley "$@"; }
-
-change_nodes_and_objects() {
-  local process
-  process=$(ip netns pids parley-0)
-  upgrade --set replicas=5,objects.jobs.type=queue
-  refuses --delete upgrade --set replicas=5
-  upgrade --set 'replicas=3,apply.delete={jobs}'
-  upgrade --set replicas=5
-  upgrade --set objects.kv.backend.lease=100ms
-  upgrade
-  [[ $(ip netns pids parley-0) == "$process" ]] || fail "parley-0 has restarted"
-  eventually in_pod backup verify /etc/parley/parley.toml
-}
 
 # The names of the pods are those that Kubernetes derives from the StatefulSet.
 start_pods() {
   local names pod
   render_chart
-  mapfile -t names < <(jq -r '.[] | select(.kind == "StatefulSet") | range(5) as $i
+  mapfile -t names < <(jq -r '.[] | select(.kind == "StatefulSet") | range(3) as $i
     | "\(.metadata.name)-\($i).\(.spec.serviceName).store.svc"' chart.json)
-  new_hosts "$image" "${names[@]}" hook
+  new_hosts "$image" "${names[@]}" test
   in_root "$image" parley init "$cluster" \
     --hosts "$(seq 0 6 | sed 's/.*/parley-&=parley-&/' | paste -s -d ,)"
   start_pod parley-0
@@ -178,29 +129,15 @@ start_pods() {
   eventually in_pod status /etc/parley/parley.toml
 }
 
-replace_pods() {
+run_chart_test() {
   local pod
-  in_root "$image" parley keys bundle "$cluster/parley.toml"
-  for pod in parley-{2,1,0}; do
-    stop "$pod" TERM
-    start_pod "$pod"
-    eventually probe "$pod" readinessProbe
-    eventually prints hello redis "$pod" 127.0.0.1 "$password" GET greeting
-  done
-}
-
-# The procedures of docs/operating/kubernetes.md.
-replace_keys() {
-  local pod
-  in_root "$image" parley keys renew "$cluster/parley.toml"
-  sed -i 's/^\[keys\]$/&\nepoch = 2/' "$image$cluster/parley.toml"
-  in_root "$image" parley keys gen "$cluster/parley.toml"
-  replace_pods
-  render_chart --set keys.epoch=2
-  replace_pods
-  rm -r "$image$cluster"/keys/*/hmac_sha256/epoch_1
-  replace_pods
-  for pod in parley-{0,1,2}; do stop "$pod" TERM; done
+  jq '.[] | select(.kind == "Pod").spec' chart.json >test.json
+  new_volume volumes/test/config test.json
+  write_config_map chart.json parley volumes/test/config
+  prints healthy run_container on test test.json '.containers[0]' '{}'
+  eventually in_pod backup verify /etc/parley/parley.toml
+  # After SIGTERM, the second pod would keep running for the third.
+  for pod in parley-{0,1,2}; do stop "$pod" INT; done
 }
 
 run_jobs() {
@@ -249,8 +186,7 @@ run_compose() {
 step "the instructions of the Containerfile" build_image
 if available helm kubectl; then
   step "the chart's pods serve the store and pass their probes" start_pods
-  step "the hooks add and remove nodes and objects" change_nodes_and_objects
-  step "rolling updates replace their certificates and keys" replace_keys
+  step "they pass the chart's test, and write backups" run_chart_test
   step "the Jobs simulate in shards and merge the reports" run_jobs
 else
   skip "the pods and the Jobs need helm and kubectl"

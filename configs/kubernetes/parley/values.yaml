@@ -8,7 +8,7 @@ image:
   pullPolicy: IfNotPresent
 imagePullSecrets: []
 
-# The number of members: 3, 5 or 7. The pods need the keys for new members before you raise it.
+# The number of members: 3, 5 or 7. The Secret needs the keys of all of them.
 replicas: 3
 # The storage plugin: journal or rocksdb.
 store: journal
@@ -33,16 +33,16 @@ objects: {}
 # Any other tables and keys of the deployment file, such as { limits: { frame_size_max: 8MiB } }.
 # They override the chart's own, and a list replaces the chart's list.
 config: {}
-# TOML that is appended to the deployment file. A change of it always replaces the pods.
+# TOML that is appended to the deployment file.
 extraConfig: ""
 
-# How `helm upgrade` runs `parley apply`.
+# How the pods apply a changed release.
 apply:
-  # The objects and programs whose data it may delete.
+  # The objects and programs whose data they may delete, or move to a store that is not durable.
   delete: []
-  # The pods that are down for good, and that it should not wait for.
+  # The pods that they should not wait for. They skip members that are down in any case.
   without: []
-  # The number of the pod that it talks to.
+  # It has no effect.
   pod: 0
 
 # A Secret of type kubernetes.io/tls. With it, the Redis port accepts only TLS.

@@ -45,24 +45,13 @@ resp:
 log: {{ toJson .Values.log }}
 {{- end }}
 
-{{/*
-The deployment file as JSON with three texts: the whole `file`, the `layout` that `parley apply`
-changes, and the `settings` that a pod reads when it starts. extraConfig may belong to either.
-*/}}
+{{/* The deployment file. `parley run --follow` reads the comments that it begins with. */}}
 {{- define "parley.deployment" -}}
+{{- $apply := .Values.apply | default dict }}
+{{- range $apply.delete }}{{ printf "# --delete %s\n" . }}{{ end }}
+{{- range $apply.without }}{{ printf "# --without %s\n" . }}{{ end }}
 {{- $settings := mergeOverwrite (include "parley.tables" . | fromYaml) (dict "resp" .Values.resp) (.Values.config | default dict) }}
 {{- $layout := pick $settings "principals" "groups" "object" "program" "topology" "dapp" }}
 {{- range keys $layout }}{{ $_ := unset $settings . }}{{ end }}
-{{- $settings = include "parley.toml.tables" $settings }}
-{{- $layout = include "parley.toml.tables" $layout }}
-{{- $extra := printf "\n\n%s" .Values.extraConfig }}
-{{- dict "file" (print "schema = 1" $settings $layout $extra | trim) "layout" (print $layout $extra) "settings" (print $settings $extra) | toJson }}
-{{- end }}
-
-{{/* The entries of a ConfigMap with the deployment file. */}}
-{{- define "parley.files" -}}
-{{- $deployment := include "parley.deployment" . | fromJson -}}
-parley.toml: | {{- $deployment.file | nindent 2 }}
-layout.sha256: {{ sha256sum $deployment.layout | quote }}
-replicas: {{ int .Values.replicas | quote }}
+{{- print "schema = 1" (include "parley.toml.tables" $settings) (include "parley.toml.tables" $layout) "\n\n" .Values.extraConfig | trim }}
 {{- end }}

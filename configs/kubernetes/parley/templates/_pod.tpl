@@ -1,6 +1,6 @@
 {{/* SPDX-License-Identifier: Apache-2.0 */}}
 
-{{/* What the pods of the nodes and of the hooks have in common. */}}
+{{/* What the pods of the nodes and of `helm test` have in common. */}}
 {{- define "parley.pod" -}}
 automountServiceAccountToken: false
 enableServiceLinks: false
@@ -15,7 +15,7 @@ securityContext:
   # Otherwise every start would give the group access to the node's private directories.
   fsGroupChangePolicy: OnRootMismatch
   seccompProfile: { type: RuntimeDefault }
-  # Under SELinux, two pods can share a volume only if they have the same level.
+  # Under SELinux, pods can share the backup volume only if they have the same level.
   seLinuxOptions: { level: "s0:c100,c101" }
 {{- end }}
 
@@ -28,12 +28,17 @@ securityContext:
   capabilities: { drop: [ALL] }
 {{- end }}
 
-{{/* Only this init container sees the Secret. A node gets its own keys and no others. */}}
+{{- define "parley.scriptResources" -}}
+{ requests: { cpu: 10m, memory: 32Mi }, limits: { memory: 32Mi } }
+{{- end }}
+
+{{/* Only the containers that run keys.sh see the Secret. */}}
 {{- define "parley.keys" -}}
-name: keys
 {{ include "parley.container" . }}
-command: [tar, -C, /run/parley, -xf, /bundles/$(PARLEY_NODE).tar, keys, redis.password]
+resources: {{ include "parley.scriptResources" . }}
+terminationMessagePolicy: FallbackToLogsOnError
 volumeMounts:
+  - { name: config, mountPath: /etc/parley, readOnly: true }
   - { name: bundles, mountPath: /bundles, readOnly: true }
   - { name: keys, mountPath: /run/parley }
 {{- end }}

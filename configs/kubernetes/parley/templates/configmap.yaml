@@ -1,9 +1,21 @@
 # SPDX-License-Identifier: Apache-2.0
-{{- /* Earlier charts set this annotation. Their pods have no `parley apply`. */}}
-{{- $fixed := printf "replicas=%d store=%s" (int .Values.replicas) .Values.store }}
-{{- $installed := lookup "v1" "ConfigMap" .Release.Namespace .Release.Name | dig "metadata" "annotations" "parley/fixed-values" "" }}
-{{- if and $installed (or (ne $installed $fixed) .Values.objects .Values.config) }}
-{{- fail (printf "expected %s and neither `objects` nor `config`, because the pods are of an earlier chart; upgrade the chart first, and then change these values" $installed) }}
+{{- $installed := lookup "v1" "ConfigMap" .Release.Namespace .Release.Name }}
+{{- /* The charts before 0.3.0 set this annotation. Their pods have no `parley apply`. */}}
+{{- $fixed := $installed | dig "metadata" "annotations" "parley/fixed-values" "" }}
+{{- if and $fixed (or (ne $fixed (printf "replicas=%d store=%s" (int .Values.replicas) .Values.store)) .Values.objects .Values.config) }}
+{{- fail (printf "expected %s and neither `objects` nor `config`, because the pods are of an earlier chart; upgrade the chart first, and then change these values" $fixed) }}
+{{- end }}
+{{- /* The chart of 0.3.0 has this entry. Its pods would stop while they are still members. */}}
+{{- $replicas := $installed | dig "data" "replicas" "" }}
+{{- if and $replicas (ne (int $replicas) (int .Values.replicas)) }}
+{{- fail (printf "expected replicas=%s, because the pods are of an earlier chart; upgrade the chart first, and then change this value" $replicas) }}
+{{- end }}
+{{- $file := include "parley.deployment" . }}
+{{- /* A pod finds its data through this file. Older versions of Helm cannot parse TOML. */}}
+{{- if semverCompare ">= 3.17.0-0" .Capabilities.HelmVersion.Version }}
+{{- with tpl "{{ (fromToml .file).Error | default \"\" }}" (merge (dict "file" $file) .) }}
+{{- fail (printf "expected `extraConfig` and `config` to make valid TOML, found: %s" .) }}
+{{- end }}
 {{- end }}
 apiVersion: v1
 kind: ConfigMap
@@ -11,4 +23,11 @@ metadata:
   name: {{ .Release.Name }}
   namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "parley.labels" . | nindent 4 }}
-data: {{- include "parley.files" . | nindent 2 }}
+data:
+  parley.toml: | {{- $file | nindent 4 }}
+  pods: |
+    {{- range until (int .Values.replicas) }}
+    {{ $.Release.Name }}-{{ . }}.{{ include "parley.domain" $ }}
+    {{- end }}
+  keys.sh: | {{- .Files.Get "keys.sh" | trim | nindent 4 }}
+  test.sh: | {{- .Files.Get "test.sh" | trim | nindent 4 }}

@@ -18,10 +18,12 @@ spec:
     metadata:
       labels: {{- include "parley.labels" . | nindent 8 }}
       annotations:
-        checksum/config: {{ (include "parley.deployment" . | fromJson).settings | sha256sum | quote }}
+        kubectl.kubernetes.io/default-container: parley
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       {{- include "parley.pod" . | nindent 6 }}
+      # A node stops within seconds, unless the other pods still need it for their quorum.
+      terminationGracePeriodSeconds: 600
       affinity:
         podAntiAffinity:
           {{- $term := dict "topologyKey" "kubernetes.io/hostname" "labelSelector" (dict "matchLabels" (include "parley.selector" . | fromYaml)) }}
@@ -39,15 +41,16 @@ spec:
           labelSelector: {{ toJson $term.labelSelector }}
       {{- end }}
       initContainers:
-        - {{- include "parley.keys" . | nindent 10 }}
+        - name: keys
+          {{- include "parley.keys" . | nindent 10 }}
           env: [{{ $node }}]
-          resources: {{ toJson .Values.resources }}
+          command: [sh, /etc/parley/keys.sh, once]
       containers:
         - name: parley
           {{- include "parley.container" . | nindent 10 }}
           env: [{{ $node }}]
           resources: {{ toJson .Values.resources }}
-          command: [parley, run, /etc/parley/parley.toml]
+          command: [parley, run, /etc/parley/parley.toml, --follow]
           ports:
             - { name: redis, containerPort: 6379 }
             - { name: link, containerPort: 7000 }
@@ -73,6 +76,10 @@ spec:
             {{- if .Values.backupVolume }}
             - { name: backups, mountPath: /var/backups/parley }
             {{- end }}
+        - name: watch-keys
+          {{- include "parley.keys" . | nindent 10 }}
+          env: [{{ $node }}]
+          command: [sh, /etc/parley/keys.sh, watch]
       volumes:
         {{- include "parley.volumes" . | nindent 8 }}
         {{- with .Values.backupVolume }}
