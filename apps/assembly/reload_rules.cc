@@ -143,7 +143,7 @@ class ReloadCheck {
 
   bool grows() const { return now_.principals.size() > was_.principals.size(); }
 
-  /// Principals may be appended, and peers may move. The node's own listeners stay as they are.
+  /// Principals may be appended, and any of them may move.
   void check_principals() {
     for (std::size_t i = 0; i < was_.principals.size(); ++i) {
       const bool listed = i < now_.principals.size();
@@ -155,15 +155,7 @@ class ReloadCheck {
                     ". Stored data refers to principals by position, so they cannot be removed, " +
                     "renamed or reordered; restore the list, and add new ones last");
     }
-    const PrincipalEntry& was = was_.principals[self_.value];
-    const PrincipalEntry& now = now_.principals[self_.value];
-    if (now.removed) return;
-    const std::string place = "[principals] " + was.name + ": ";
-    require(was.address == now.address, place + "address");
-    require(was.listen == now.listen, place + "listen");
-    require(was.metrics == now.metrics, place + "metrics");
-    require(was.resp == now.resp || (is_revision_ && (was.resp.empty() || now.resp.empty())),
-            place + "resp");
+    if (now_.principals[self_.value].removed) return;
     // The check decides at the start whether it sees all hosts of an object.
     require(!grows() || !was_.check.refinement,
             "with [check] refinement, the list of [principals]");
@@ -396,7 +388,8 @@ std::vector<std::string> changed_tables(const Deployment& running, const Deploym
   compare("deployment", [](D d) { return std::tie(d.allow_founding, d.spread_leaders); });
   compare("plugins", [](D d) { return d.plugin_directories; });
   compare_lists("principals", &Deployment::principals, [](const auto& a, const auto& b) {
-    return a.address == b.address && a.metrics == b.metrics && a.resp == b.resp;
+    return a.address == b.address && a.listen == b.listen && a.metrics == b.metrics &&
+           a.resp == b.resp;
   });
   compare("groups", [](D d) { return d.groups; });
   compare_lists("link", &Deployment::links, [](const LinkRule& a, const LinkRule& b) {

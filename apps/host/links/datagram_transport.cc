@@ -57,6 +57,7 @@ class DatagramTransport final : public Transport {
     const Result<SocketAddress> own = resolve_own_address(context_.listen_address());
     if (!own) return own.error();
     family_ = own->family();
+    socket_.close();  // The socket of an earlier address may hold the port.
     Result<int> fd = -1;
     if (multicast_) {
       group_ = group_address();
@@ -74,7 +75,7 @@ class DatagramTransport final : public Transport {
 
   void dial(PrincipalId peer) override {
     Peer& to = peers_[peer.value];
-    if (to.lookup != nullptr || !socket_.is_open()) return;
+    if (to.lookup != nullptr || nonces_.empty()) return;
     to.lookup = std::make_unique<NameLookup>(context_.loop, context_.address(peer),
                                              context_.resolver, [this, peer](bool changed) {
                                                if (changed) on_addresses(peer);

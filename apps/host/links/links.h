@@ -190,7 +190,8 @@ class Links final : public FrameOutlet {
   void use_tls(LinkTls tls);
   Greeter& greeter() { return greeter_; }
   const LinkTls& tls() const { return tls_; }
-  /// Effect: listens on every kind of link that leads to this node.
+  /// Listens on every kind of link that leads to this node. A later call moves the listeners to the
+  /// node's present address, and keeps the connections.
   Status listen();
   /// Takes in appended principals, and redials peers whose address has changed. Other connections
   /// stay. Precondition: `tables` has been updated to `next.tables`.

@@ -55,7 +55,7 @@ struct UserVerdict {
 class ClientPort {
  public:
   virtual ~ClientPort() = default;
-  /// Effect: listens where the deployment says. The error names the address.
+  /// Listens where the deployment says, also after that has changed. The error names the address.
   virtual Status listen() = 0;
   /// Effect: takes no new connection and begins no new call.
   virtual void stop() = 0;

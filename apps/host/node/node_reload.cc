@@ -16,6 +16,7 @@
 #include "apps/host/keys/certificate_files.h"
 #include "apps/host/keys/secrets.h"
 #include "apps/host/node/host_environment.h"
+#include "apps/host/node/listener_check.h"
 #include "apps/host/node/node_runtime.h"
 #include "apps/host/node/object_call.h"
 #include "apps/host/node/program_ports.h"
@@ -27,6 +28,7 @@ namespace parley {
 
 Result<NodeRuntime::ApplyReload> NodeRuntime::prepare_reload(const Deployment& deployment,
                                                              const std::string& config_hash) {
+  if (Status free = check_listeners(bound_, deployment, setup_.self); !free) return free.error();
   std::vector<Task> parts;
   const Result<LinkTls> tls = load_link_tls(deployment, setup_.self);
   if (!tls) return tls.error();
@@ -38,6 +40,9 @@ Result<NodeRuntime::ApplyReload> NodeRuntime::prepare_reload(const Deployment& d
   }
   // As at the start, a node without a Redis port does not need the password.
   const Result<Password> password = password_of(resp_of(deployment));
+  const bool opens_port =
+      bound_.resp.empty() && !deployment.principals[setup_.self.value].resp.empty();
+  if (opens_port && !password) return password.error();
   parts.emplace_back([this, password] { use_password(password); });
   return ApplyReload{[this, config_hash, parts = std::move(parts)](const Reload& next) {
     process_.config_hash = config_hash;
@@ -49,8 +54,12 @@ Result<NodeRuntime::ApplyReload> NodeRuntime::prepare_reload(const Deployment& d
     environment_->disk().follow_instances();
     control_->follow_service();
     for (const Task& part : parts) part();
-    follow_client_port();
     after_reload();
+    // Last, so that a new password applies before the network can reach the ports. Another process
+    // may have taken an address since the check, which the next reload then repeats.
+    const Status moved = follow_addresses();
+    if (!moved) log_error(name(), "cannot move to its new addresses: " + moved.error().message);
+    reload_status_.on_reload(static_cast<bool>(moved));
   }};
 }
 
@@ -104,7 +113,6 @@ void NodeRuntime::after_reload() {
       ::chmod(trace_path(deployment.trace.file, name()).c_str(), S_IRUSR | S_IWUSR);
     }
   }
-  reload_status_.on_reload(true);
 }
 
 void NodeRuntime::serve_reload(const HttpRequest& request, HttpListener::Respond respond) {

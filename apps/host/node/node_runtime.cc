@@ -178,18 +178,38 @@ Status NodeRuntime::open_client_port() {
   return client_port_->listen();
 }
 
-/// A revision opens or closes the port when the node begins or ceases to take calls.
-void NodeRuntime::follow_client_port() {
-  const bool is_wanted = !tables_.deployment.principals[setup_.self.value].resp.empty();
-  if (stopping_ || tables_.deployment.revision == 0 || is_wanted == (client_port_ != nullptr))
-    return;
-  const Status opened = is_wanted ? open_client_port() : Status{};
-  if (!opened) log_error(name(), "cannot open the Redis port: " + opened.error().message);
-  if (client_port_ != nullptr && (!is_wanted || !opened)) {
+/// Moves the listeners to the addresses of the tables. Open connections stay.
+Status NodeRuntime::follow_addresses() {
+  if (stopping_) return {};
+  const PrincipalEntry& wanted = tables_.deployment.principals[setup_.self.value];
+  if (wanted.address != bound_.address || wanted.listen != bound_.listen) {
+    if (Status moved = links_->listen(); !moved) return moved;
+    bound_.address = wanted.address;
+    bound_.listen = wanted.listen;
+  }
+  if (wanted.metrics.empty()) {
+    http_->stop_listening();
+  } else if (Status moved = http_->listen(wanted.metrics); !moved) {
+    return moved;
+  }
+  bound_.metrics = wanted.metrics;
+  if (Status moved = follow_client_port(); !moved) return moved;
+  bound_.resp = wanted.resp;
+  return {};
+}
+
+/// The port opens or closes when the node begins or ceases to take calls.
+Status NodeRuntime::follow_client_port() {
+  const std::string& address = tables_.deployment.principals[setup_.self.value].resp;
+  if (address == bound_.resp) return {};
+  if (client_port_ != nullptr && !address.empty()) return client_port_->listen();
+  Status opened = address.empty() ? Status{} : open_client_port();
+  if (client_port_ != nullptr && (address.empty() || !opened)) {
     client_port_->stop();
     closed_ports_.push_back(std::move(client_port_));
   }
   reporter_->tell_of(client_port_.get());
+  return opened;
 }
 
 bool NodeRuntime::clients_idle() const {

@@ -100,7 +100,8 @@ class NodeRuntime {
   Status open_http();
   void use_password(const Result<Password>& password);
   void after_reload();
-  void follow_client_port();
+  Status follow_addresses();
+  Status follow_client_port();
   void log_instance_numbers() const;
   void serve_reload(const HttpRequest& request, HttpListener::Respond respond);
   void boot(Boot boot);
@@ -125,6 +126,8 @@ class NodeRuntime {
   /// kernel and the stores use the immutable originals.
   LiveTables live_{setup_.tables};
   const Tables& tables_ = live_.get();
+  /// The addresses at which the node listens. Only a reload changes them, and reloads take turns.
+  PrincipalEntry bound_{tables_.deployment.principals[setup_.self.value]};
   ProcessFacts process_{setup_.process};
   ReloadStatus reload_status_{tables_, setup_.self, *setup_.keys};
   EventLoop loop_;  // Outlives all that is registered with it.

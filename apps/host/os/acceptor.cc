@@ -31,11 +31,29 @@ Acceptor::Acceptor(EventLoop& loop, std::string who, Take take)
       }) {}
 
 Status Acceptor::listen(const std::string& text) {
+  if (!socket_.is_open()) return open(text);
+  if (text == text_) return {};
+  // The two addresses may overlap, so the old socket closes first, which would reset the
+  // connections that wait in its queue.
+  on_readable(socket_);
+  if (other_loopback_.is_open()) on_readable(other_loopback_);
+  close();
+  Status moved = open(text);
+  if (moved) {
+    log_info(who_, "listens at " + text + " now");
+  } else if (const Status back = open(std::string{text_}); !back) {
+    log_error(who_, back.error().message);
+  }
+  return moved;
+}
+
+Status Acceptor::open(const std::string& text) {
   const Result<SocketAddress> address = resolve_own_address(text);
   if (!address) return address.error();
   Result<int> fd = listen_tcp(*address);
   if (!fd) return fd.error();
   listen_on(*fd);
+  text_ = text;
   if (!address->is_loopback() || resolve_address(text, true)) return {};
   listen_on_other_loopback(text, *address);
   // Debian maps a machine's own name to 127.0.1.1.

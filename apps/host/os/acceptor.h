@@ -25,7 +25,8 @@ class Acceptor {
   /// `who`: the node's name, for the log.
   Acceptor(EventLoop& loop, std::string who, Take take);
 
-  /// Effect: listens at "host:port". The error names the address.
+  /// Listens at "host:port", in place of an earlier address. The error names the address, and the
+  /// earlier one then stays in use.
   Status listen(const std::string& address);
   /// Takes over a socket that already listens.
   void listen_on(int fd);
@@ -37,12 +38,14 @@ class Acceptor {
   std::uint64_t failures() const { return failures_; }
 
  private:
+  Status open(const std::string& text);
   void listen_on_other_loopback(const std::string& text, const SocketAddress& first);
   void on_readable(Descriptor& socket);
 
   EventLoop& loop_;
   std::string who_;
   Take take_;
+  std::string text_;  ///< The address as it was given.
   Descriptor socket_;
   Descriptor other_loopback_;  ///< Open if the host name stands for both 127.0.0.1 and ::1.
   LoopTimer retry_;

@@ -1,10 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // docs/runbooks/grow-cluster.md and replace-node.md under load, and their mistakes.
+#include <unistd.h>
+
 #include <atomic>
 #include <thread>
 
-#include "tests/e2e/objects/shipped_cluster.h"
+#include "tests/e2e/runbooks/hosted_cluster.h"
 
 namespace parley::e2e::growth_test {
 namespace {
@@ -37,19 +39,28 @@ class GrowthTest : public testing::TestWithParam<std::string> {
  protected:
   explicit GrowthTest(const std::string& backend = "multi_paxos", const std::string& link = "tcp")
       : cluster{
-            "kv.toml",
             {{"backend = .*", "backend = \"" + backend + '"'},
              {"between = .*", "between = \"* <-> *\""},
              {"\\[resp\\]", "[[link]]\nbetween = \"* <-> *\"\nkind = \"" + link + "\"\n[resp]"}}} {}
 
-  void SetUp() override { cluster.start_all(); }
+  void SetUp() override { start({"r1", "r2", "r3"}); }
 
   void run(const std::string& words) const {
     const Finished finished = run_parley(words);
     ASSERT_EQ(finished.status, 0) << words << ": " << finished.output;
   }
   void reload(const Names& nodes) const {
-    for (const std::string& node : nodes) run("reload " + cluster.file() + " --node " + node);
+    cluster.copy_to(nodes);
+    for (const std::string& node : nodes) run("reload " + cluster.file_at(node));
+  }
+  /// Only the leader's host can change the members.
+  void change_members(const std::string& change, const Names& hosts) const {
+    Finished last;
+    ASSERT_TRUE(eventually([&] {
+      return std::ranges::any_of(hosts, [&](const std::string& host) {
+        return (last = cluster.run_at(host, "objects members", change)).status == 0;
+      });
+    })) << last.output;
   }
   void add_standbys() {
     cluster.place("r4");
@@ -57,17 +68,18 @@ class GrowthTest : public testing::TestWithParam<std::string> {
     cluster.edit({{"members = .*", "members = \"replicas\"\nstandby = [\"r4\", \"r5\"]"}});
   }
   void start(const Names& nodes) {
-    for (const std::string& node : nodes) cluster.start(node);
-    for (const std::string& node : nodes) ASSERT_TRUE(cluster.is_ready(node)) << node;
+    cluster.copy_to(nodes);
+    cluster.start_ready(nodes);
   }
   void expect_refusal(const std::string& reason) const {
-    const Finished refused = run_parley("reload " + cluster.file() + " --node r1");
+    cluster.copy_to({"r1"});
+    const Finished refused = cluster.run_at("r1", "reload");
     EXPECT_EQ(refused.status, 78) << refused.output;
     EXPECT_NE(refused.output.find(reason), std::string::npos) << refused.output;
   }
   void grow(const Names& objects);
 
-  ShippedCluster cluster;
+  HostedCluster cluster;
 };
 
 void GrowthTest::grow(const Names& objects) {
@@ -79,18 +91,18 @@ void GrowthTest::grow(const Names& objects) {
     run("keys gen " + cluster.file());
     ASSERT_NO_FATAL_FAILURE(reload({"r1", "r2", "r3"}));
     for (const std::string node : {"r4", "r5"}) {
+      cluster.copy_to({node});
       cluster.start(node);
       // A node is not ready before it follows the configuration master.
       ASSERT_TRUE(eventually([&] {
         return cluster.get(node, objects.size() == 1 ? "/readyz" : "/healthz").status == 200;
       }));
       for (const std::string& object : objects) {
-        const std::string members = "objects members " + cluster.file() + ' ' + object + " add ";
-        run(members + node);
+        change_members((object + " add ").append(node), {"r1", "r2", "r3"});
       }
       ASSERT_TRUE(load.goes_on());
     }
-    ASSERT_TRUE(cluster.members_become({"r1", "r2", "r3", "r4", "r5"}));
+    ASSERT_TRUE(cluster.members_at_become("r1", {"r1", "r2", "r3", "r4", "r5"}));
     ASSERT_TRUE(load.goes_on());
   }
   // Every quorum now needs both new nodes, and r3, which has never restarted.
@@ -109,12 +121,13 @@ TEST_F(GrowthTest, ANewStandbyFindsTheLeaderAfterAllInitialMembersAreGone) {
   ASSERT_NO_FATAL_FAILURE(reload({"r1", "r2", "r3"}));
   start({"r4"});
   for (const char* change : {"add r4", "remove r1", "remove r2", "remove r3"})
-    run("objects members " + cluster.file() + " kv " + change);
+    change_members(std::string{"kv "} + change, {"r1", "r2", "r3", "r4"});
   for (const char* node : {"r1", "r2", "r3"}) cluster.kill_hard(node);
   start({"r5"});
   EXPECT_NE(cluster.get("r5", "/objects/kv/members").body.find(R"("owner":"r4")"),
             std::string::npos);
-  run("monitor config " + cluster.file() + " --out " + (cluster.folder() / "monitor").string());
+  run("monitor config " + cluster.file_at("r4") + " --out " +
+      (cluster.folder() / "monitor").string());
   std::ifstream targets{cluster.folder() / "monitor/targets.json"};
   EXPECT_EQ(nlohmann::json::parse(targets).size(), 2U);
 }
@@ -122,7 +135,7 @@ TEST_F(GrowthTest, ANewStandbyFindsTheLeaderAfterAllInitialMembersAreGone) {
 TEST_F(GrowthTest, ThreeNodesBecomeFiveWithoutAFailedRequest) {
   grow({"kv"});
   start({"r1", "r2", "r3", "r4", "r5"});
-  EXPECT_EQ(cluster.members(), (Names{"r1", "r2", "r3", "r4", "r5"}));
+  EXPECT_TRUE(cluster.members_at_become("r1", {"r1", "r2", "r3", "r4", "r5"}));
 }
 
 struct TlsGrowthTest : GrowthTest {
@@ -152,7 +165,7 @@ TEST_F(GrowthTest, ANodeThatMissedTheReloadRejoinsWhenItIsReloaded) {
   const std::string other = r3_leads ? "r3" : "r2";
   reload({"r1", other});
   start({"r4"});
-  run("objects members " + cluster.file() + " kv add r4");
+  change_members("kv add r4", {"r1", other});
   EXPECT_TRUE(eventually(
       [&] { return cluster.log_of(late).find("file has only 3") != std::string::npos; }));
   EXPECT_EQ(cluster.get(late, "/metrics").status, 200);
@@ -184,7 +197,7 @@ TEST_F(GrowthTest, AReloadWithoutTheNewKeysIsRefusedAndAddedNodesCannotBeRemoved
   cluster.stop_all();
 }
 
-TEST_F(GrowthTest, AReloadThatReordersPrincipalsOrMovesTheNodeItselfIsRefused) {
+TEST_F(GrowthTest, AReloadThatReordersPrincipalsOrNeedsATakenPortIsRefused) {
   const auto swap_names = [&] {
     const std::string script = "s/^r2 =/rx =/; s/^r3 =/r2 =/; s/^rx =/r3 =/";
     ASSERT_EQ(run_shell("sed -i \"" + script + "\" " + cluster.file()).status, 0);
@@ -192,9 +205,14 @@ TEST_F(GrowthTest, AReloadThatReordersPrincipalsOrMovesTheNodeItselfIsRefused) {
   swap_names();
   expect_refusal("expected r2 as entry 2, found r3");
   swap_names();
+  const std::string old_port = cluster.resp("r1");
+  const std::string old_metrics = cluster.metrics("r1");
   cluster.place("r1");
-  expect_refusal("r1: address has changed, which needs a restart");
-  EXPECT_EQ(throw_bytes(cluster.resp("r2"), "SET k v\r\nQUIT\r\n"), "+OK\r\n+OK\r\n");
+  const int other = occupy(cluster.resp("r1"));
+  expect_refusal("r1: resp: cannot listen on " + cluster.resp("r1"));
+  ::close(other);
+  EXPECT_EQ(throw_bytes(old_port, "SET k v\r\nQUIT\r\n"), "+OK\r\n+OK\r\n");
+  EXPECT_EQ(http(old_metrics, "GET", "/readyz").status, 200);
   cluster.stop_all();
 }
 
@@ -206,7 +224,7 @@ TEST_P(MovedNodeTest, AnEmptyNodeAtANewAddressReplacesALostOne) {
   Load load{cluster.folder(), {cluster.resp("r1"), cluster.resp("r2")}};
   ASSERT_TRUE(load.goes_on());
   cluster.kill_hard("r3");
-  std::filesystem::remove_all(cluster.data_of("r3"));
+  std::filesystem::remove_all(cluster.host_of("r3"));
   cluster.place("r3");
   ASSERT_NO_FATAL_FAILURE(reload({"r1", "r2"}));
   start({"r3"});
@@ -214,6 +232,19 @@ TEST_P(MovedNodeTest, AnEmptyNodeAtANewAddressReplacesALostOne) {
   ASSERT_TRUE(load.goes_on());
   start({"r1"});
   load.finish_and_judge();
+  cluster.stop_all();
+}
+
+TEST_P(MovedNodeTest, ARunningNodeMovesToNewAddresses) {
+  const std::string old_metrics = cluster.metrics("r3");
+  cluster.place("r3");
+  ASSERT_NO_FATAL_FAILURE(reload({"r3", "r1", "r2"}));
+  EXPECT_EQ(http(old_metrics, "GET", "/healthz").status, 0);
+  // Every write now needs the links of r3.
+  cluster.kill_hard("r1");
+  EXPECT_TRUE(eventually(
+      [&] { return throw_bytes(cluster.resp("r3"), "SET k v\r\nQUIT\r\n") == "+OK\r\n+OK\r\n"; }));
+  EXPECT_TRUE(cluster.is_ready("r3"));
   cluster.stop_all();
 }
 

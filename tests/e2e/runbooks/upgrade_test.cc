@@ -4,7 +4,7 @@
 #include <array>
 
 #include "core/objects/cluster_settings.h"
-#include "tests/e2e/objects/shipped_cluster.h"
+#include "tests/e2e/runbooks/hosted_cluster.h"
 
 namespace parley::e2e::upgrade_test {
 namespace {
@@ -17,11 +17,11 @@ constexpr std::array members{"r1", "r2", "r3"};
 
 class UpgradeTest : public testing::Test {
  protected:
-  void SetUp() override { cluster.start_all(); }
+  void SetUp() override { cluster.start_ready({"r1", "r2", "r3"}); }
 
   void restart(const std::string& node, const char* release) {
     cluster.stop(node);
-    cluster.start_with(release, node);
+    cluster.start(node, release);
     for (const char* each : members) ASSERT_TRUE(cluster.is_ready(each)) << each;
   }
 
@@ -51,7 +51,7 @@ class UpgradeTest : public testing::Test {
     }
   }
 
-  ShippedCluster cluster{"kv.toml"};
+  HostedCluster cluster;
 };
 
 TEST_F(UpgradeTest, ALoadedClusterReachesTheNextVersionOnlyAfterItsLastNode) {
@@ -67,15 +67,15 @@ TEST_F(UpgradeTest, ALoadedClusterReachesTheNextVersionOnlyAfterItsLastNode) {
 
   // The old release now refuses to run, and leaves the data usable.
   cluster.stop("r2");
-  cluster.start_with(old_release, "r2");
+  cluster.start("r2", old_release);
   EXPECT_EQ(cluster.status_of("r2"), 78);
   EXPECT_NE(cluster.log_of("r2").find("is at cluster version " + std::to_string(new_version)),
             std::string::npos);
-  cluster.start_with(new_release, "r2");
+  cluster.start("r2", new_release);
   ASSERT_TRUE(cluster.is_ready("r2"));
   cluster.stop("r1");
   EXPECT_TRUE(load.goes_on());
-  cluster.start_with(new_release, "r1");
+  cluster.start("r1", new_release);
   ASSERT_TRUE(cluster.is_ready("r1"));
   load.finish_and_judge();
   cluster.stop_all();
