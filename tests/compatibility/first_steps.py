@@ -6,6 +6,7 @@ Usage: first_steps.py BUILD [ARGUMENTS OF UNITTEST]
 
 import os
 import re
+import shutil
 import signal
 import socket
 import subprocess
@@ -82,6 +83,39 @@ class FirstStepsTest(unittest.TestCase):
         self.stop()
         self.file.unlink()
         self.assertIn("holds a store", self.parley("start", status=78))
+
+    def test_a_store_is_not_founded_beside_the_data_of_an_unlisted_node(self) -> None:
+        self.start()
+        self.stop()
+        self.file.write_text(self.file.read_text().replace("r1", "r2"))
+        self.assertIn("holds the data of node r1", self.parley("start", status=78))
+        self.assertFalse((self.folder / "parley-data/r2").exists())
+
+    def test_a_refused_growth_leaves_the_file(self) -> None:
+        self.parley("init", ".", "--hosts", "192.0.2.1,192.0.2.2,192.0.2.3")
+        text = self.file.read_text()
+        for hosts, cause in (
+            ("192.0.2.4,127.0.0.1", "loopback"),
+            ("192.0.2.1", "already has a node"),
+            ("r1=192.0.2.4", "no other node"),
+            ("192.0.2.4:7000", "without a port"),
+        ):
+            self.assertIn(cause, self.parley("grow", "--hosts", hosts, status=2))
+        shutil.rmtree(self.folder / "bundles")
+        (self.folder / "bundles").touch()
+        self.assertIn("is unchanged", self.parley("grow", "--hosts", "192.0.2.4", status=74))
+        shutil.rmtree(self.folder / "keys/r2")
+        self.assertIn("keys of all nodes", self.parley("grow", "--hosts", "192.0.2.4", status=78))
+        self.assertEqual(self.file.read_text(), text)
+
+    def test_a_store_grows_to_three_machines(self) -> None:
+        if subprocess.run(["unshare", "--net", "ip", "link"], capture_output=True).returncode != 0:
+            self.skipTest("network namespaces need root and iproute2")
+        script = ["bash", str(ROOT / "tests/compatibility/three_machines.sh"), PARLEY]
+        done = subprocess.run(
+            ["unshare", "--net", *script], cwd=self.folder, capture_output=True, text=True
+        )
+        self.assertEqual(done.returncode, 0, done.stdout + done.stderr)
 
     def test_a_byzantine_store_gets_a_gateway_and_ends_with_the_command(self) -> None:
         self.assertEqual(ask(self.start("--backend", "pbft"), "INCR visits"), "1")

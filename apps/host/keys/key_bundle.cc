@@ -12,6 +12,7 @@
 #include "apps/host/keys/certificate_files.h"
 #include "apps/host/keys/key_file.h"
 #include "apps/host/keys/key_plan.h"
+#include "apps/host/keys/list_keys.h"
 #include "apps/host/os/replace_file.h"
 #include "apps/service/resp_settings.h"
 
@@ -93,6 +94,10 @@ class Bundle {
                        .content = {std::istreambuf_iterator<char>{in}, {}}};
   }
 
+  void replace_content(const std::filesystem::path& path, const std::string& content) {
+    entries_[path.filename()].content = content;
+  }
+
   void add_key_folder(const std::filesystem::path& folder) {
     std::error_code error;
     if (!std::filesystem::exists(folder, error)) return;  // The node needs no keys.
@@ -136,9 +141,23 @@ class Bundle {
 
 }  // namespace
 
+Status check_bundled_keys(const Deployment& deployment, const Catalogue& catalogue,
+                          PrincipalId node) {
+  for (const ListedKey& key : list_keys(deployment, catalogue, node)) {
+    if (key.problem.empty()) continue;
+    if (key.problem != "missing") return Error{ErrorCode::Configuration, key.problem};
+    return Error{ErrorCode::Configuration,
+                 key.file.string() + " is missing; run `parley keys gen " +
+                     deployment_file_word(deployment) + "` where the other keys were made"};
+  }
+  const Result<LinkTls> tls = load_link_tls(deployment, node);
+  return tls ? Status{} : tls.error();
+}
+
 Result<std::filesystem::path> write_key_bundle(const Deployment& deployment,
                                                const std::filesystem::path& file, PrincipalId node,
-                                               const std::filesystem::path& directory) {
+                                               const std::filesystem::path& directory,
+                                               const std::string* text) {
   const PrincipalEntry& principal = deployment.principals[node.value];
   const std::filesystem::path keys = keys_directory(deployment);
   Bundle bundle{file};
@@ -149,6 +168,7 @@ Result<std::filesystem::path> write_key_bundle(const Deployment& deployment,
                                                (keys / principal.name).string() + " yourself"};
   }
   bundle.add_file(file, KeyPrivacy::Public, "root");
+  if (text != nullptr) bundle.replace_content(file, *text);
   for (const std::string& plugins : deployment.plugin_directories) {
     bundle.add_directory(plugins, 0755, "root");
   }

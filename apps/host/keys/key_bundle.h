@@ -11,14 +11,20 @@
 #include <filesystem>
 
 #include "core/base/result.h"
+#include "core/kernel/catalogue.h"
 #include "core/kernel/deployment.h"
 
 namespace parley {
 
+/// A bundle with a missing or unusable key would fail only on the node's machine.
+Status check_bundled_keys(const Deployment& deployment, const Catalogue& catalogue,
+                          PrincipalId node);
+
 /// Writes or replaces `directory`/NODE.tar with mode 0600, and returns its path. `file` is the
-/// deployment file, whose folder must contain the key directory.
+/// deployment file, whose folder must contain the key directory. `text` replaces its content.
 Result<std::filesystem::path> write_key_bundle(const Deployment& deployment,
                                                const std::filesystem::path& file, PrincipalId node,
-                                               const std::filesystem::path& directory);
+                                               const std::filesystem::path& directory,
+                                               const std::string* text = nullptr);
 
 }  // namespace parley

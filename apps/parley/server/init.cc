@@ -6,21 +6,16 @@
 
 #include "apps/host/keys/generate_keys.h"
 #include "apps/host/keys/key_bundle.h"
-#include "apps/host/keys/key_file.h"
-#include "apps/host/keys/system_entropy.h"
 #include "apps/host/os/replace_file.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/opened_deployment.h"
+#include "apps/parley/server/host_setup_steps.h"
 #include "apps/parley/server/starter_deployment.h"
 #include "apps/parley/verbs/verb.h"
-#include "core/base/digest.h"
 #include "core/text/text.h"
 
 namespace parley::verbs {
 namespace {
-
-constexpr const char* init_bundle_directory = "bundles";
-constexpr std::size_t init_password_bytes = 24;
 
 struct InitOptions {
   std::string directory;
@@ -32,7 +27,7 @@ struct InitOptions {
 Result<std::vector<std::filesystem::path>> unused_paths(const std::filesystem::path& directory) {
   std::vector<std::filesystem::path> paths;
   for (const std::string_view name : {starter_file, starter_password_file, starter_key_directory,
-                                      init_bundle_directory, starter_plugin_directory}) {
+                                      bundle_directory, starter_plugin_directory}) {
     const std::filesystem::path path = directory / name;
     std::error_code error;
     if (!std::filesystem::exists(std::filesystem::symlink_status(path, error))) {
@@ -54,11 +49,8 @@ Status write_starter_files(const std::filesystem::path& directory, const Starter
   const std::filesystem::path plugins = directory / starter_plugin_directory;
   if (Status made = make_directory_durably(plugins); !made) return made;
   if (!plan.local) {
-    const Result<Bytes> password = system_entropy(init_password_bytes);
-    if (!password) return password.error();
-    Status written =
-        write_private_file(directory / starter_password_file, to_hex(*password) + '\n');
-    if (!written) return written;
+    if (Status written = write_new_password(directory / starter_password_file); !written)
+      return written;
   }
   return replace_file(directory / starter_file, view_of(plan.toml));
 }
@@ -74,53 +66,27 @@ int write_starter(const InitOptions& options, const StarterDeployment& plan) {
   const auto keys = generate_keys(opened.deployment, *opened.catalogue, std::nullopt);
   if (!keys) return fail(keys.error());
   for (std::uint32_t id = 0; id < plan.nodes.size(); ++id) {
-    const auto bundle = write_key_bundle(opened.deployment, file, PrincipalId{id},
-                                         directory / init_bundle_directory);
+    const auto bundle =
+        write_key_bundle(opened.deployment, file, PrincipalId{id}, directory / bundle_directory);
     if (!bundle) return fail(bundle.error());
   }
   return exit_code::ok;
-}
-
-std::string without_brackets(const std::string& host) {
-  return host.starts_with('[') ? host.substr(1, host.size() - 2) : host;
-}
-
-void print_remote_steps(const std::filesystem::path& directory, const StarterDeployment& plan) {
-  fmt::print("\nInstall the parley package on each host. Then copy, unpack and start:\n");
-  for (const StarterNode& node : plan.nodes) {
-    // The "./" keeps scp from taking a path for an option or a host.
-    const std::filesystem::path bundle =
-        "." / directory / init_bundle_directory / (node.name + ".tar");
-    fmt::print(
-        "\n  scp {bundle} {target}\n"
-        "  ssh -t {host} 'sudo tar -C /etc/parley -xf {node}.tar && rm {node}.tar && "
-        "sudo systemctl enable --now parley@{node}'\n",
-        fmt::arg("bundle", shell_word(bundle.string())),
-        fmt::arg("target", shell_word(node.host + ':')),
-        fmt::arg("host", shell_word(without_brackets(node.host))), fmt::arg("node", node.name));
-  }
-  fmt::print(
-      "\nWithout the package, unpack the bundle in any folder and run there:\n\n"
-      "  parley run {} --node NODE\n",
-      starter_file);
 }
 
 void print_next_steps(const InitOptions& options, const StarterDeployment& plan) {
   const std::filesystem::path directory{options.directory};
   const std::string file = (directory / starter_file).string();
   fmt::print("Wrote {}, the keys, and one bundle per node in {}.\n", file,
-             (directory / init_bundle_directory).string());
-  std::string password;
+             (directory / bundle_directory).string());
   if (plan.local) {
     fmt::print("\nStart all nodes:\n\n  parley run {}\n", shell_word(file));
   } else {
-    print_remote_steps(directory, plan);
-    password =
-        "REDISCLI_AUTH=$(cat " + shell_word((directory / starter_password_file).string()) + ") ";
+    fmt::print("\nInstall the parley package on each host. Then copy, unpack and start:\n");
+    print_start_steps(directory, plan.nodes, starter_file);
   }
   const StarterNode& first = plan.nodes.front();
-  fmt::print("\nThen try the store:\n\n  {}redis-cli -h {} -p {} SET greeting hello\n", password,
-             shell_word(without_brackets(first.host)), first.redis_port);
+  fmt::print("\nThen try the store:\n\n  {} SET greeting hello\n",
+             redis_cli_command(first, plan.local ? "" : directory / starter_password_file));
   fmt::print("\nThe dashboard will be at http://{}:{}/dashboard\n", first.host, first.metrics_port);
   if (plan.nodes.size() > 1) {
     fmt::print("\nKeep {} private and back it up. You need it to add nodes{}.\n",

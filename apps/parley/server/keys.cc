@@ -108,19 +108,6 @@ int renew(const KeysOptions& options) {
   return exit_code::ok;
 }
 
-/// A bundle with a missing or unusable key would fail only on the node's machine.
-Status check_keys_of(const Opened& opened, PrincipalId node) {
-  for (const ListedKey& key : list_keys(opened.deployment, opened.catalogue, node)) {
-    if (key.problem.empty()) continue;
-    if (key.problem != "missing") return Error{ErrorCode::Configuration, key.problem};
-    return Error{ErrorCode::Configuration,
-                 key.file.string() + " is missing; run `parley keys gen " +
-                     deployment_file_word(opened.deployment) + "` where the other keys were made"};
-  }
-  const Result<LinkTls> tls = load_link_tls(opened.deployment, node);
-  return tls ? Status{} : tls.error();
-}
-
 int bundle(const KeysOptions& options) {
   int status = exit_code::ok;
   const std::optional<Opened> opened = open(options, status);
@@ -131,7 +118,9 @@ int bundle(const KeysOptions& options) {
   for (std::uint32_t id = 0; id < opened->deployment.principals.size(); ++id) {
     const PrincipalId node{id};
     if (opened->node.value_or(node) != node) continue;
-    if (const Status usable = check_keys_of(*opened, node); !usable) return fail(usable.error());
+    if (const Status usable = check_bundled_keys(opened->deployment, opened->catalogue, node);
+        !usable)
+      return fail(usable.error());
     const auto written = write_key_bundle(opened->deployment, file, node, out);
     if (!written) return fail(written.error());
     fmt::print("wrote {}\n", written->string());

@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "apps/host/admin/admin_socket.h"
+#include "apps/host/deployment/address.h"
 #include "apps/host/deployment/text_file.h"
 #include "apps/host/keys/generate_keys.h"
 #include "apps/host/os/replace_file.h"
@@ -193,14 +194,37 @@ const char* differing_option(const std::filesystem::path& file, const Deployment
   return wanted.backend.empty() || has_backend ? nullptr : "--backend";
 }
 
+/// The nodes would found an empty store, and its clients would not notice.
+Status check_no_unlisted_data(const std::filesystem::path& file, const Deployment& deployment) {
+  const auto has_data = [&](const PrincipalEntry& node) {
+    return has_data_here(deployment, node.name);
+  };
+  if (std::ranges::any_of(deployment.principals, has_data)) return {};
+  std::error_code error;
+  std::filesystem::directory_iterator entry{deployment.data_dir, error};
+  for (; !error && entry != std::filesystem::end(entry); entry.increment(error)) {
+    const std::string name = entry->path().filename();
+    // A name with a dot is no node's, so somebody has set that directory aside.
+    if (!valid_name(name) || !has_data_here(deployment, name)) continue;
+    return Error{ErrorCode::Configuration,
+                 fmt::format("{0} holds the data of node {1}, which {2} does not list, so this "
+                             "would found a second, empty store. List {1} in the file again, or "
+                             "create another store with `parley start FOLDER`",
+                             entry->path().string(), name, file.string())};
+  }
+  return {};
+}
+
 Status check_local_and_stopped(const Deployment& deployment) {
-  const Result<std::vector<PrincipalId>> nodes = chosen_nodes(deployment, {});
-  if (!nodes) {
+  const auto is_here = [&](const PrincipalEntry& node) {
+    return has_data_here(deployment, node.name);
+  };
+  if (!chosen_nodes(deployment, {}) && std::ranges::none_of(deployment.principals, is_here)) {
     return Error{ErrorCode::Configuration,
                  "expected a deployment on loopback addresses; start each node of this one on its "
                  "host, with `parley run --node NAME`"};
   }
-  for (const PrincipalId node : *nodes) {
+  for (PrincipalId node{0}; node.value < deployment.principals.size(); ++node.value) {
     const Result<int> socket = connect_admin_socket(admin_socket_path(deployment, node));
     if (!socket) continue;
     ::close(*socket);
@@ -211,6 +235,18 @@ Status check_local_and_stopped(const Deployment& deployment) {
 }
 
 }  // namespace
+
+bool has_data_here(const Deployment& deployment, const std::string& node) {
+  std::error_code ignored;
+  return std::filesystem::exists(std::filesystem::path{deployment.data_dir} / node / "cluster.toml",
+                                 ignored);
+}
+
+bool runs_here(const Deployment& deployment, const std::string& node) {
+  if (has_data_here(deployment, node) || chosen_nodes(deployment, {})) return true;
+  const auto entry = std::ranges::find(deployment.principals, node, &PrincipalEntry::name);
+  return entry != deployment.principals.end() && has_loopback_host(entry->address);
+}
 
 Status prepare_local_store(const std::filesystem::path& file, const LocalStoreOptions& options) {
   std::error_code ignored;
@@ -226,7 +262,10 @@ Status prepare_local_store(const std::filesystem::path& file, const LocalStoreOp
                              "another store with `parley start FOLDER`",
                              file.string(), option)};
   }
+  if (Status alone = check_no_unlisted_data(file, opened->deployment); !alone) return alone;
   if (Status stopped = check_local_and_stopped(opened->deployment); !stopped) return stopped;
+  // Keys for other machines must reach them too, which `parley grow` arranges.
+  if (!chosen_nodes(opened->deployment, {})) return {};
   const auto keys = generate_keys(opened->deployment, *opened->catalogue, std::nullopt);
   return keys ? Status{} : keys.error();
 }

@@ -9,6 +9,7 @@
 #include <string>
 
 #include "core/base/result.h"
+#include "core/kernel/deployment.h"
 
 namespace parley {
 
@@ -18,6 +19,11 @@ struct LocalStoreOptions {
   std::optional<unsigned> redis_port;  ///< With 0, the system chooses all ports.
   std::string backend;                 ///< The name of a plugin, or a .mommie file.
 };
+
+/// Whether the node has run on this machine, with the deployment's data directory.
+bool has_data_here(const Deployment& deployment, const std::string& node);
+/// Whether `parley start` runs the node. It does unless the node is on another machine.
+bool runs_here(const Deployment& deployment, const std::string& node);
 
 /// Writes the deployment `file`, or checks that the existing one agrees with the options. Then
 /// generates the missing keys. It never changes an existing file, and leaves no invalid new one.

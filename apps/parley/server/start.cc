@@ -14,6 +14,7 @@
 #include "apps/parley/server/node_processes.h"
 #include "apps/parley/server/starter_deployment.h"
 #include "apps/parley/verbs/verb.h"
+#include "apps/service/resp_settings.h"
 #include "apps/text/quantity.h"
 #include "core/text/text.h"
 
@@ -86,17 +87,15 @@ class StoreSupervisor {
     if (!nodes) return nodes.error();
     for (const auto& [number, name] : *nodes) {
       if (started_.contains(number)) continue;
-      if (is_announced_) {
-        if (Status read = read_file(); !read) return read;
-        const PrincipalEntry* const entry = entry_of(name);
-        if (entry == nullptr) {
-          return Error{ErrorCode::Configuration,
-                       fmt::format("cannot start {} until {} lists it", name, file_.string())};
-        }
-        if (!has_loopback_host(entry->address)) {
-          started_.insert(number);
-          continue;
-        }
+      if (Status read = is_announced_ ? read_file() : Status{}; !read) return read;
+      const PrincipalEntry* const entry = entry_of(name);
+      if (entry == nullptr && is_announced_) {
+        return Error{ErrorCode::Configuration,
+                     fmt::format("cannot start {} until {} lists it", name, file_.string())};
+      }
+      if (!runs_here(deployment_, name)) {
+        started_.insert(number);
+        continue;
       }
       const Result<pid_t> child = processes_.start(name);
       if (!child) return child.error();
@@ -144,23 +143,27 @@ class StoreSupervisor {
     std::string nodes;
     for (const auto& [child, node] : processes_.running()) {
       const PrincipalEntry* const entry = entry_of(node);
-      const std::string port = entry == nullptr ? "" : entry->resp;
+      const std::string port =
+          entry == nullptr || entry->resp.empty() ? "" : reachable_address(*entry, entry->resp);
       nodes += fmt::format("  {:<10} process {}{}\n", node, child,
                            port.empty() ? "" : ", redis://" + port);
       if (entry == nullptr || !redis.empty()) continue;
       redis = port;
-      http = entry->metrics;
+      http = entry->metrics.empty() ? "" : reachable_address(*entry, entry->metrics);
     }
     fmt::print("\nParley is ready, with {}.\n\n", quantity(processes_.running().size(), "node"));
     if (const std::size_t colon = redis.rfind(':'); colon != std::string::npos) {
       const std::string host = redis.substr(0, colon);
-      fmt::print("  Connect    redis-cli{} -p {}\n", host == "127.0.0.1" ? "" : " -h " + host,
-                 redis.substr(colon + 1));
+      const std::string& password = resp_of(deployment_).auth_file;
+      fmt::print("  Connect    {}redis-cli{} -p {}\n",
+                 password.empty() ? "" : "REDISCLI_AUTH=$(cat " + shell_word(password) + ") ",
+                 host == "127.0.0.1" ? "" : " -h " + host, redis.substr(colon + 1));
     }
     if (!http.empty()) fmt::print("  Dashboard  http://{}/\n", http);
     fmt::print(
         "  Health     parley status{0}\n  Data       {1}\n{2}\n"
-        "To add nodes or change the backend, edit {3} and run `parley apply{0}`.\n"
+        "To add machines, run `parley grow{0} --hosts THIS_HOST,HOST,HOST`.\n"
+        "To change the backend or a setting, edit {3} and run `parley apply{0}`.\n"
         "Ctrl-C stops the store and keeps its data.\n\n",
         file_argument_, deployment_.data_dir, nodes, file_.string());
     static_cast<void>(std::fflush(stdout));
@@ -205,7 +208,7 @@ void add_start(CLI::App& app, Action& action) {
       "Examples:\n  parley start\n  parley start --nodes 3 --backend chain\n\n"
       "The first start writes parley.toml, parley-data and parley-plugins, and later ones\n"
       "continue with them. Each node is a process. Nodes that `parley apply` adds start too.\n"
-      "For several machines, use `parley init`.");
+      "`parley grow` takes the store to more machines, and `parley init` begins with several.");
   const auto options = std::make_shared<StartOptions>();
   verb->add_option("folder", options->folder,
                    "Folder of the store (default: the current one), or an existing .toml file");

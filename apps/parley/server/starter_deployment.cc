@@ -30,7 +30,7 @@ data_dir = {data_dir}
 
 # `address` is where the other nodes reach a node, and `listen` is what the node binds if that
 # differs. `metrics` is the HTTP port for monitoring, and `resp` is the Redis port.
-# To add a node, give it a line here, list it in `{group}`, and run `parley apply`.
+# `parley grow` adds nodes here and to `{group}`, and `parley apply` adds them to the cluster.
 [principals]
 {principals}
 [groups]
@@ -94,27 +94,6 @@ std::string without_blanks(const std::string& text) {
   return text.substr(first, text.find_last_not_of(" \t") + 1 - first);
 }
 
-Result<StarterNode> parse_host(const std::string& word, std::size_t position) {
-  StarterNode node{.name = "r" + std::to_string(position + 1), .host = without_blanks(word)};
-  if (const std::size_t equals = word.find('='); equals != std::string::npos) {
-    node.name = without_blanks(word.substr(0, equals));
-    node.host = without_blanks(word.substr(equals + 1));
-  }
-  if (Status named = check_starter_name("--hosts", node.name); !named) return named.error();
-  const auto colons = std::count(node.host.begin(), node.host.end(), ':');
-  if (colons == 1 || node.host.find("]:") != std::string::npos) {
-    return bad_option("--hosts", "a host without a port (set it with --port)", word);
-  }
-  if (colons > 1 && !node.host.starts_with('[')) node.host = '[' + node.host + ']';
-  if (node.host.starts_with('-') || !address_fault(node.host + ":1").empty()) {
-    return bad_option("--hosts", "a host name or an IP address", word);
-  }
-  if (has_wildcard_host(node.host + ":1")) {
-    return bad_option("--hosts", "an address at which the other nodes can reach this one", word);
-  }
-  return node;
-}
-
 /// Nodes that share a machine get consecutive ports.
 Status assign_ports(StarterDeployment& plan, const StarterOptions& options) {
   std::map<std::string, unsigned> nodes_on;
@@ -136,32 +115,63 @@ Status assign_ports(StarterDeployment& plan, const StarterOptions& options) {
   return {};
 }
 
-std::string principal_line(const StarterNode& node, bool local) {
-  const std::string any = node.host.starts_with('[') ? "[::]" : "0.0.0.0";
-  const std::string& bound = local ? node.host : any;
-  const std::string listen = local ? "" : fmt::format(R"(listen = "{}:{}", )", bound, node.port);
-  const std::string resp =
-      node.redis_port == 0 ? "" : fmt::format(R"(, resp = "{}:{}")", bound, node.redis_port);
-  return fmt::format(R"({} = {{ address = "{}:{}", {}metrics = "{}:{}"{} }})", node.name, node.host,
-                     node.port, listen, bound, node.metrics_port, resp) +
-         '\n';
+}  // namespace
+
+Result<StarterNode> parse_starter_host(const std::string& word, std::size_t number) {
+  StarterNode node{.name = "r" + std::to_string(number), .host = without_blanks(word)};
+  if (const std::size_t equals = word.find('='); equals != std::string::npos) {
+    node.name = without_blanks(word.substr(0, equals));
+    node.host = without_blanks(word.substr(equals + 1));
+  }
+  if (Status named = check_starter_name("--hosts", node.name); !named) return named.error();
+  const auto colons = std::count(node.host.begin(), node.host.end(), ':');
+  if (colons == 1 || node.host.find("]:") != std::string::npos) {
+    return bad_option("--hosts", "a host without a port (set it with --port)", word);
+  }
+  if (colons > 1 && !node.host.starts_with('[')) node.host = '[' + node.host + ']';
+  if (node.host.starts_with('-') || !address_fault(node.host + ":1").empty()) {
+    return bad_option("--hosts", "a host name or an IP address", word);
+  }
+  if (has_wildcard_host(node.host + ":1")) {
+    return bad_option("--hosts", "an address at which the other nodes can reach this one", word);
+  }
+  return node;
 }
 
-}  // namespace
+std::vector<std::pair<std::string, std::string>> starter_addresses(const StarterNode& node,
+                                                                   bool local) {
+  const std::string any = node.host.starts_with('[') ? "[::]" : "0.0.0.0";
+  std::vector<std::pair<std::string, std::string>> addresses;
+  const auto add = [&](const char* key, const std::string& host, unsigned port) {
+    if (port != 0) addresses.emplace_back(key, fmt::format("{}:{}", host, port));
+  };
+  add("address", node.host, node.port);
+  if (!local) add("listen", any, node.port);
+  add("metrics", local ? node.host : any, node.metrics_port);
+  add("resp", local ? node.host : any, node.redis_port);
+  return addresses;
+}
+
+std::string starter_principal(const StarterNode& node, bool local) {
+  std::string keys;
+  for (const auto& [key, address] : starter_addresses(node, local))
+    keys += fmt::format(R"({}{} = "{}")", keys.empty() ? "" : ", ", key, address);
+  return "{ " + keys + " }";
+}
 
 std::string starter_toml(const StarterDeployment& plan, const StarterOptions& options) {
   std::string principals;
   std::string members;
   std::string clients;
   for (const StarterNode& node : plan.nodes) {
-    principals += principal_line(node, plan.local);
+    principals += node.name + " = " + starter_principal(node, plan.local) + '\n';
     if (node.is_gateway) {
       clients = "clients = " + json_quoted(node.name) + '\n';
       continue;
     }
     members += (members.empty() ? "\"" : ", \"") + node.name + '"';
   }
-  const std::string default_data_dir = plan.local ? "data" : "/var/lib/parley";
+  const std::string default_data_dir = plan.local ? "data" : starter_data_directory;
   // A JSON string is also a TOML string.
   const std::string data_dir =
       json_quoted(options.data_dir.empty() ? default_data_dir : options.data_dir);
@@ -175,10 +185,7 @@ std::string starter_toml(const StarterDeployment& plan, const StarterOptions& op
       fmt::arg("signatures", clients.empty() ? "" : starter_signatures),
       fmt::arg("backend", (options.backend.ends_with(".mommie") ? "source = " : "use = ") +
                               json_quoted(options.backend)),
-      fmt::arg("link_comment",
-               options.no_tls
-                   ? "Traffic between nodes is NOT encrypted. \"tls\" encrypts it."
-                   : "Nodes encrypt their traffic and verify each other's certificates."),
+      fmt::arg("link_comment", options.no_tls ? starter_tcp_comment : starter_tls_comment),
       fmt::arg("link_kind", options.no_tls ? "tcp" : "tls"), fmt::arg("password", password));
 }
 
@@ -189,7 +196,7 @@ Result<StarterDeployment> plan_starter_deployment(const StarterOptions& options)
   StarterDeployment plan;
   std::set<std::string> names{starter_group};
   for (const std::string& word : options.hosts) {
-    Result<StarterNode> node = parse_host(word, plan.nodes.size());
+    Result<StarterNode> node = parse_starter_host(word, plan.nodes.size() + 1);
     if (!node) return node.error();
     if (!names.insert(node->name).second) {
       return bad_option("--hosts", "a name that no other node or group has", node->name);

@@ -5,6 +5,8 @@
 #pragma once
 
 #include <string>
+#include <string_view>
+#include <utility>
 #include <vector>
 
 #include "core/base/result.h"
@@ -16,6 +18,13 @@ inline constexpr const char* starter_file = "parley.toml";
 inline constexpr const char* starter_password_file = "redis.password";
 inline constexpr const char* starter_key_directory = "keys";
 inline constexpr const char* starter_plugin_directory = "plugins";
+/// The directory to which the service of the package may write.
+inline constexpr const char* starter_data_directory = "/var/lib/parley";
+/// The comments above [[link]].
+inline constexpr std::string_view starter_tcp_comment =
+    "Traffic between nodes is NOT encrypted. \"tls\" encrypts it.";
+inline constexpr std::string_view starter_tls_comment =
+    "Nodes encrypt their traffic and verify each other's certificates.";
 
 struct StarterOptions {
   std::vector<std::string> hosts;  ///< Each is HOST or NAME=HOST.
@@ -34,9 +43,9 @@ struct StarterNode {
   std::string name;
   std::string host;  ///< An IPv6 address has its brackets.
   unsigned port = 0;
-  unsigned metrics_port = 0;
-  unsigned redis_port = 0;  ///< 0: none.
-  bool is_gateway = false;  ///< Of a Byzantine backend. There is at most one.
+  unsigned metrics_port = 0;  ///< 0: none.
+  unsigned redis_port = 0;    ///< 0: none.
+  bool is_gateway = false;    ///< Of a Byzantine backend. There is at most one.
 };
 
 struct StarterDeployment {
@@ -48,6 +57,14 @@ struct StarterDeployment {
 
 /// The error names the option that is wrong.
 Result<StarterDeployment> plan_starter_deployment(const StarterOptions& options);
+
+/// Reads a word of --hosts. Without a name in it, the node is r`number`.
+Result<StarterNode> parse_starter_host(const std::string& word, std::size_t number);
+/// The node's keys in [principals], with their addresses.
+std::vector<std::pair<std::string, std::string>> starter_addresses(const StarterNode& node,
+                                                                   bool local);
+/// The same as an inline table.
+std::string starter_principal(const StarterNode& node, bool local);
 
 std::string starter_toml(const StarterDeployment& plan, const StarterOptions& options);
 

@@ -25,6 +25,7 @@ void add_group(CLI::App& app, Action& action, const char* heading,
 
 void add_start(CLI::App& app, Action& action);
 void add_init(CLI::App& app, Action& action);
+void add_grow(CLI::App& app, Action& action);
 void add_run(CLI::App& app, Action& action);
 void add_plan(CLI::App& app, Action& action);
 void add_apply(CLI::App& app, Action& action);
