@@ -5,47 +5,32 @@
 # creates the cluster in a temporary directory, changes to that directory and starts a client that
 # writes continuously. The cluster is stopped and deleted when the shell exits.
 #
-# Node rN uses the ports 770N (links), 970N (HTTP) and 670N (Redis).
+# The folder `cluster` is the one that `parley init` writes, with all keys. Each node has a folder of
+# its own name, which stands for /etc/parley and /var/lib/parley on its host. Node rN has the address
+# 127.0.0.N, and the ports 770N (links), 970N (HTTP) and 670N (Redis).
 
 practice_dir=$(mktemp -d)
 cd "$practice_dir" || return
-FILE=$practice_dir/parley.toml
-DATA=$practice_dir/data
+# shellcheck disable=SC2034 # The manual's examples use it.
+FILE=$practice_dir/r1/parley.toml
 declare -A practice_pids=()
 practice_writer=
+# The nodes run as the present user, even if that is root.
+export TAR_OPTIONS=--no-same-owner
 
-cat >"$FILE" <<'TOML'
-schema = 1
+# on HOST COMMAND...: runs the command in the host's folder, where `parley` finds parley.toml.
+on() { (cd "$practice_dir/$1" && shift && "$@"); }
 
-[deployment]
-name = "practice"
-data_dir = "data"
-
-[groups]
-replicas = ["r1", "r2", "r3"]
-
-[[authentication]]
-between = "* <-> *"
-mechanisms = ["hmac_sha256"]
-
-[[object]]
-name = "kv"
-type = "kv"
-members = "replicas"
-backend = { use = "multi_paxos" }
-store = { use = "journal" }
-
-[resp]
-object = "kv"
-
-[principals]
-r1 = { address = "127.0.0.1:7701", metrics = "127.0.0.1:9701", resp = "127.0.0.1:6701" }
-r2 = { address = "127.0.0.1:7702", metrics = "127.0.0.1:9702", resp = "127.0.0.1:6702" }
-r3 = { address = "127.0.0.1:7703", metrics = "127.0.0.1:9703", resp = "127.0.0.1:6703" }
-TOML
+# unpack_bundle NODE [PART]: copies the node's bundle to its host, and unpacks all or a part of it.
+unpack_bundle() {
+  mkdir -p "$practice_dir/$1"
+  tar -C "$practice_dir/$1" -xf "$practice_dir/cluster/bundles/$1.tar" "${@:2}"
+}
 
 # address_of NODE metrics|resp
-address_of() { sed -n "s/^$1 = .* $2 = \"\([^\"]*\)\".*/\1/p" "$FILE"; }
+address_of() {
+  sed -n "s/^$1 = .* $2 = \"\([^\"]*\)\".*/\1/p" "$practice_dir/cluster/parley.toml"
+}
 
 # eventually COMMAND...: repeats the command until it succeeds, for at most a minute.
 eventually() {
@@ -61,7 +46,7 @@ eventually() {
 }
 
 start_node() {
-  parley run "$FILE" --node "$1" >>"$practice_dir/$1.log" 2>&1 &
+  env -C "$practice_dir/$1" parley run --node "$1" >>"$practice_dir/$1.log" 2>&1 &
   practice_pids[$1]=$!
 }
 
@@ -71,12 +56,12 @@ stop_node() {
   kill "$pid" && wait "$pid"
 }
 
-# Simulates the loss of a machine: the process dies, and its data is gone.
+# Simulates the loss of a machine: the process dies, and its folder is gone.
 destroy_node() {
   kill -KILL "${practice_pids[$1]}"
   wait "${practice_pids[$1]}" 2>/dev/null || true
   unset "practice_pids[$1]"
-  rm -r "${DATA:?}/$1"
+  rm -r "${practice_dir:?}/$1"
 }
 
 is_ready() { curl -fs -m 5 -o /dev/null "http://$(address_of "$1" metrics)/readyz"; }
@@ -89,6 +74,15 @@ wait_ready() {
 # metric NODE NAME: prints the value of each series of the metric.
 metric() {
   curl -fsS -m 5 "http://$(address_of "$1" metrics)/metrics" | sed -n "s/^$2\({.*}\)\? //p"
+}
+
+# Prints the name of the node that leads, if one does.
+leader() {
+  local node
+  for node in "${!practice_pids[@]}"; do
+    if [ "$(metric "$node" parley_is_leader)" = 1 ]; then echo "$node" && return; fi
+  done
+  return 1
 }
 
 backup_covers() {
@@ -163,6 +157,7 @@ practice_end() {
 trap practice_end EXIT
 
 touch acknowledged failed
-parley keys gen "$FILE" >/dev/null
-for node in r1 r2 r3; do start_node "$node"; done
+parley init cluster --name practice --hosts 127.0.0.1,127.0.0.2,127.0.0.3 \
+  --port 7701 --metrics-port 9701 --redis-port 6701 >/dev/null
+for node in r1 r2 r3; do unpack_bundle "$node" && start_node "$node"; done
 wait_ready r1 r2 r3 && start_writer
