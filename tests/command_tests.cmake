@@ -42,7 +42,7 @@ function(parley_add_torture name timeout)
 endfunction()
 foreach(store journal rocksdb faulty)
   parley_add_torture(${store} 300 --seconds 12 --store ${store}
-    --faults kill,crash_all,pause$<$<STREQUAL:${store},faulty>:,disk>)
+    --faults kill,crash_all,pause$<$<STREQUAL:${store},faulty>:,disk>$<$<STREQUAL:${store},journal>:,apply>)
 endforeach()
 parley_add_torture(handover 600 --handover chain,pbft,multi_paxos --keys 10000 --clients 2)
 parley_add_torture(links 600 --rounds 8 --clients 3 --faults partition,one_way,black_hole,bandwidth)

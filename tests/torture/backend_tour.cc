@@ -106,11 +106,10 @@ class BackendTour {
   /// The command is repeated if its node was killed, and then attaches to the running change.
   bool apply(const std::string& backend, bool renews) {
     const std::filesystem::path log = cluster_.folder() / "apply.log";
-    Command command{
-        .words = {options_.programs + "/parley", "apply", cluster_.folder() / "next.toml"},
-        .output = log};
+    const std::filesystem::path file = cluster_.host_of(0) / "next.toml";
+    Command command{.words = {options_.programs + "/parley", "apply", file}, .output = log};
     if (renews) command.words.insert(command.words.end(), {"--renew", "kv"});
-    if (const Status written = cluster_.write_deployment("next.toml", backend); !written) {
+    if (const Status written = cluster_.write_deployment(file, backend); !written) {
       cluster_.note(written.error().message);
       return false;
     }

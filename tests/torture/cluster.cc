@@ -97,7 +97,8 @@ Cluster::~Cluster() {
 }
 
 Status Cluster::start_all() {
-  if (Status written = write_deployment("torture.toml", options_.backend); !written) return written;
+  if (Status written = write_deployment(folder_ / "torture.toml", options_.backend); !written)
+    return written;
   if (options_.has(FaultClass::Disk) && options_.store != "faulty") mount_small_disk();
   const fs::path log = folder_ / "keys.log";
   if (!run({.words = {options_.programs + "/parley", "keys", "gen", folder_ / "torture.toml"},
@@ -107,8 +108,21 @@ Status Cluster::start_all() {
     text << in.rdbuf();
     return Error{ErrorCode::Configuration, "cannot generate keys:\n" + text.str()};
   }
+  for (std::size_t i = 0; i < size(); ++i) {
+    if (Status installed = install(i); !installed) return installed;
+  }
   for (std::size_t i = 0; i < size(); ++i) start(i);
   return {};
+}
+
+Status Cluster::install(std::size_t node) const {
+  const fs::path keys = fs::path{"keys"} / nodes_[node].name;
+  std::error_code failure;
+  fs::create_directories(host_of(node) / "keys", failure);
+  if (!failure)
+    fs::copy(folder_ / keys, host_of(node) / keys, fs::copy_options::recursive, failure);
+  if (failure) return Error{ErrorCode::Io, host_of(node).string() + ": " + failure.message()};
+  return write_deployment(host_of(node) / "torture.toml", options_.backend);
 }
 
 /// On a tour, the two nodes with Redis ports are members, or the gateways of a Byzantine backend.
@@ -132,9 +146,11 @@ std::string Cluster::placement_text(const std::string& backend) const {
       backend, options_.store);
 }
 
-Status Cluster::write_deployment(const std::string& file, const std::string& backend) const {
-  std::ofstream out{folder_ / file};
-  out << "schema = 1\n[deployment]\nname = \"torture\"\ndata_dir = \"data\"\n[plugins]\n"
+Status Cluster::write_deployment(const fs::path& file, const std::string& backend,
+                                 const std::string& resp_keys) const {
+  std::ofstream out{file};
+  out << "schema = 1\n[deployment]\nname = \"torture\"\ndata_dir = \"data\"\n"
+      << "[keys]\ndirectory = \"keys\"\n[plugins]\n"
       << "directories = [\"" << options_.programs << "/../plugins\"]\n[principals]\n";
   for (const Node& node : nodes_) {
     out << fmt::format("{} = {{ address = \"{}\", metrics = \"{}\"{} }}\n", node.name, node.address,
@@ -143,10 +159,11 @@ Status Cluster::write_deployment(const std::string& file, const std::string& bac
   out << "[[authentication]]\nbetween = \"* <-> *\"\nmechanisms = [\"hmac_sha256\"]\n"
       << "[[object]]\nname = \"kv\"\ntype = \"kv\"\n"
       << placement_text(backend) << "[resp]\nobject = \"kv\"\nrequest_timeout = \""
-      << options_.request_timeout().count() << "s\"\n";
+      << options_.request_timeout().count() << "s\"\n"
+      << resp_keys;
   out.flush();
   if (out.good()) return {};
-  return Error{ErrorCode::Io, (folder_ / file).string() + ": cannot be written"};
+  return Error{ErrorCode::Io, file.string() + ": cannot be written"};
 }
 
 void Cluster::mount_small_disk() {
@@ -188,13 +205,15 @@ std::string Cluster::compare_states() {
   const fs::path log = folder_ / "verify.log";
   const bool all_run = std::ranges::none_of(nodes_, &Node::retired);
   const auto end = std::chrono::steady_clock::now() + serving_patience;
+  const auto asked = std::ranges::find(nodes_, false, &Node::retired) - nodes_.begin();
   std::string result;
   // A replica that is still catching up gives no digest.
   do {
     fs::remove(log);
-    static_cast<void>(run({.words = {options_.programs + "/parley", "objects", "verify",
-                                     folder_ / "torture.toml", "kv"},
-                           .output = log}));
+    static_cast<void>(
+        run({.words = {options_.programs + "/parley", "objects", "verify",
+                       host_of(static_cast<std::size_t>(asked)) / "torture.toml", "kv"},
+             .output = log}));
     result = text_of_file(log);
   } while (all_run && result.find("no digest") != std::string::npos &&
            std::chrono::steady_clock::now() < end);
@@ -278,10 +297,10 @@ void Cluster::start(std::size_t node) {
   std::error_code none_yet;
   const std::uintmax_t size = fs::file_size(log_of(node), none_yet);
   one.log_begin = none_yet ? 0 : size;
-  Command command{
-      .words = {options_.programs + "/parley", "run", folder_ / "torture.toml", "--node", one.name},
-      .output = log_of(node),
-      .network = network_.space_of(node)};
+  Command command{.words = {options_.programs + "/parley", "run", host_of(node) / "torture.toml",
+                            "--node", one.name},
+                  .output = log_of(node),
+                  .network = network_.space_of(node)};
   if (has_clocks()) {
     if (!fs::exists(clock_of(node))) set_clock(node, 0);
     command.environment = faketime_environment(
@@ -359,8 +378,11 @@ void Cluster::set_clock(std::size_t node, long seconds) const {
 fs::path Cluster::log_of(std::size_t node) const {
   return folder_ / (nodes_[node].name + ".log");
 }
+fs::path Cluster::host_of(std::size_t node) const {
+  return folder_ / nodes_[node].name;
+}
 fs::path Cluster::disk_of(std::size_t node) const {
-  return folder_ / "data" / nodes_[node].name;
+  return host_of(node) / "data" / nodes_[node].name;
 }
 fs::path Cluster::clock_of(std::size_t node) const {
   return folder_ / (nodes_[node].name + ".clock");

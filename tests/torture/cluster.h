@@ -26,9 +26,10 @@ class Cluster {
   Cluster(const Cluster&) = delete;
   Cluster& operator=(const Cluster&) = delete;
 
-  /// Writes a file into the cluster's folder. The nodes run from torture.toml.
-  Status write_deployment(const std::string& file, const std::string& backend) const;
-  /// Writes the deployment, makes keys, mounts the small disk, starts every node.
+  /// `resp_keys` are further lines of [resp].
+  Status write_deployment(const std::filesystem::path& file, const std::string& backend,
+                          const std::string& resp_keys = "") const;
+  /// Gives each host its file and keys, mounts the small disk, starts every node.
   Status start_all();
   /// Whether every node answers a read in time.
   Status await_serving();
@@ -68,6 +69,8 @@ class Cluster {
   /// The process of each node; -1 for one that is not running.
   std::vector<pid_t> processes() const;
   const std::filesystem::path& folder() const { return folder_; }
+  /// The node's own folder, with its torture.toml, its keys and its data.
+  std::filesystem::path host_of(std::size_t node) const;
   std::filesystem::path disk_of(std::size_t node) const;
   /// What the node has logged since its latest start.
   std::string log_of_life(std::size_t node) const;
@@ -100,6 +103,7 @@ class Cluster {
   };
 
   std::string placement_text(const std::string& backend) const;
+  Status install(std::size_t node) const;
   void mount_small_disk();
   std::filesystem::path log_of(std::size_t node) const;
   void await_clean_exit(std::size_t node);

@@ -112,6 +112,9 @@ void print_faults(const Nemesis& nemesis) {
         "procedure\n",
         storage.recovered(), storage.refused());
   }
+  if (!nemesis.changes().results().empty()) fmt::print("`parley apply` during the faults\n");
+  for (const auto& [result, count] : nemesis.changes().results())
+    fmt::print("  {:>4} {}\n", count, result);
   for (const std::string& skipped : nemesis.skipped()) fmt::print("  SKIPPED {}\n", skipped);
 }
 

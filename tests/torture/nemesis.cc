@@ -26,7 +26,8 @@ Nemesis::Nemesis(const Options& options, Cluster& cluster, Network& network, Led
       network_(network),
       ledger_(ledger),
       prng_(prng),
-      storage_(options, cluster, prng.fork()) {
+      storage_(options, cluster, prng.fork()),
+      changes_(options, cluster, prng.fork()) {
   add_classes();
 }
 
@@ -78,10 +79,13 @@ void Nemesis::run(Clock::time_point end, const std::atomic<bool>& stopping) {
     return options_.rounds > 0 ? rounds++ < options_.rounds : Clock::now() < end;
   };
   while (!stopping && !classes_.empty() && goes_on()) {
+    // The fault then strikes within the first second of a new command.
+    if (options_.has(FaultClass::Apply)) changes_.advance();
     sleep(milliseconds{prng_.below(static_cast<std::uint64_t>(rest_max.count()))}, stopping);
     suffer(classes_[prng_.below(classes_.size())](), stopping);
   }
   if (options_.rounds == 0) sleep(end - Clock::now(), stopping);
+  if (options_.has(FaultClass::Apply)) changes_.finish(stopping);
 }
 
 void Nemesis::suffer(const Fault& fault, const std::atomic<bool>& stopping) {

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "core/base/prng.h"
+#include "tests/torture/change_driver.h"
 #include "tests/torture/cluster.h"
 #include "tests/torture/ledger.h"
 #include "tests/torture/storage_faults.h"
@@ -37,6 +38,7 @@ class Nemesis {
   /// Faults that were asked for and cannot be had here, and why.
   const std::vector<std::string>& skipped() const { return skipped_; }
   const StorageFaults& storage() const { return storage_; }
+  const ChangeDriver& changes() const { return changes_; }
 
  private:
   struct Fault {
@@ -74,6 +76,7 @@ class Nemesis {
   Ledger& ledger_;
   Prng prng_;
   StorageFaults storage_;
+  ChangeDriver changes_;
   const std::atomic<bool>* stopping_ = nullptr;  ///< Set while `run` runs.
   std::vector<std::function<Fault()>> classes_;
   std::map<std::string, FaultRecord> records_;

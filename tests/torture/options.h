@@ -28,8 +28,9 @@ enum class FaultClass : std::uint8_t {
   OneWay,     ///< One node can send data but not receive it, or the reverse.
   BlackHole,  ///< The open connections between nodes lose every packet; new ones work.
   Bandwidth,  ///< The link to one node is slow.
+  Apply,      ///< Changes of the deployment run during the other faults.
 };
-inline constexpr std::size_t fault_classes_count = 14;
+inline constexpr std::size_t fault_classes_count = 15;
 
 std::string name_of(FaultClass one);
 
