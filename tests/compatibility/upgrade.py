@@ -1,47 +1,121 @@
 #!/usr/bin/env python3
 # SPDX-License-Identifier: Apache-2.0
-"""Upgrades a loaded cluster node by node, and checks that no acknowledged write is lost."""
+"""Upgrades loaded clusters node by node, and checks that no write and no setting is lost.
+
+Each node has its own folder, as on separate hosts, and each host's file has another `clients_max`.
+"""
 
 import argparse
 import itertools
+import json
+import shutil
 import subprocess
 import sys
 import threading
+from collections.abc import Callable
 from pathlib import Path
 
-from servers import Parley, ask, running, wait_until
+from servers import HOST, Servers, as_map, ask, running, wait_until
 
-WRITES_PER_STEP = 300
+MEMBERS = [0, 1, 2]
 
 
-class MixedCluster(Parley):
-    """Each node runs the program and the plugins of its own build."""
+class MixedCluster(Servers):
+    """Each node runs the program and the plugins of its own build. Nodes after r2 are standbys."""
 
-    def __init__(self, build: Path, backend: str) -> None:
-        super().__init__(build)
-        self.builds = [build.resolve()] * len(self.ports)
-        lines = self.deployment.read_text().splitlines(keepends=True)
-        text = "".join(line for line in lines if not line.startswith("plugins"))
-        self.deployment.write_text(text)
-        self.use_backend(backend)
+    def __init__(self, build: Path, backend: str, count: int) -> None:
+        super().__init__(count)
+        self.builds = [build.resolve()] * count
+        self.links = [self.reserve_port() for _ in self.ports]
+        self.http_ports = [self.reserve_port() for _ in self.ports]
+        self.backend = backend
+        self.members = MEMBERS
+        (self.folder / "kv.toml").write_text(self.deployment(0))
+        subprocess.run(
+            [self.program(0), "keys", "gen", self.folder / "kv.toml"],
+            check=True,
+            capture_output=True,
+        )
+        for index in range(count):
+            keys = f"data/keys/r{index}"
+            (self.home(index) / "data/keys").mkdir(mode=0o700, parents=True)
+            shutil.copytree(self.folder / keys, self.home(index) / keys)
+            self.write_file(index)
+
+    def home(self, index: int) -> Path:
+        return self.folder / f"host{index}"
+
+    def program(self, index: int) -> Path:
+        return self.builds[index] / "bin" / "parley"
 
     def command(self, index: int) -> list[str]:
-        return [str(self.builds[index] / "bin" / "parley"), *super().command(index)[1:]]
+        file = self.home(index) / "kv.toml"
+        return [str(self.program(index)), "run", str(file), "--node", f"r{index}"]
 
-    def replace(self, index: int, build: Path) -> None:
+    @staticmethod
+    def clients_max(index: int) -> int:
+        return 1000 + index
+
+    def deployment(self, host: int) -> str:
+        text = f"""schema = 1
+deployment = {{ name = "kv", data_dir = "data" }}
+resp = {{ object = "kv", clients_max = {self.clients_max(host)} }}
+authentication = [{{ from = "*", mechanisms = ["hmac_sha256"] }}]
+[principals]
+"""
+        for index, port in enumerate(self.ports):
+            text += (
+                f'r{index} = {{ address = "{HOST}:{self.links[index]}", resp = "{HOST}:{port}", '
+                f'metrics = "{HOST}:{self.http_ports[index]}" }}\n'
+            )
+        standbys = [f"r{index}" for index in range(len(self.ports)) if index not in self.members]
+        placement = f"members = {[f'r{index}' for index in self.members]}\nstore = 'journal'\n"
+        placement += f"standby = {standbys}\n" if standbys else ""
+        text += f"[[object]]\nname = 'kv'\ntype = 'kv'\nbackend = '{self.backend}'\n{placement}"
+        if self.backend != "multi_paxos":
+            text += "configuration = 'oracle'\n[[object]]\nname = 'oracle'\ntype = 'oracle'\n"
+            text += f"backend = 'multi_paxos'\n{placement}"
+        return text
+
+    def write_file(self, index: int) -> None:
+        (self.home(index) / "kv.toml").write_text(self.deployment(index))
+
+    def parley(self, verb: str, *arguments: str) -> subprocess.CompletedProcess[str]:
+        """Runs the command of r0's release on the host of r0."""
+        words = [str(self.program(0)), *verb.split(), "kv.toml", *arguments]
+        return subprocess.run(words, cwd=self.home(0), capture_output=True, text=True, timeout=300)
+
+    def change(self, verb: str, *arguments: str) -> tuple[str, list[str]]:
+        """Returns the state of the change, and the steps that are not done."""
+        done = self.parley(verb, "--json", *arguments)
+        if done.returncode != 0:
+            raise RuntimeError(f"{verb} exited with {done.returncode}: {done.stdout}{done.stderr}")
+        report = json.loads(done.stdout)
+        return report["state"], [step["text"] for step in report["steps"] if not step["done"]]
+
+    def stop(self, index: int) -> None:
         process = self.processes.pop(index)
         process.terminate()
         if process.wait() != 0:
             raise RuntimeError(f"r{index} stopped with status {process.returncode}")
+
+    def replace(self, index: int, build: Path) -> None:
+        if index in self.processes:
+            self.stop(index)
         self.builds[index] = build.resolve()
         self.start(index)
 
     def has_equal_replicas(self) -> bool:
-        command = [self.command(0)[0], "objects", "verify", str(self.deployment), "kv"]
-        output = subprocess.run(command, capture_output=True, text=True).stdout
+        output = self.parley("objects verify", "kv").stdout
         if "differ" in output:
             raise RuntimeError(output)
-        return "r0, r1, r2 are equal" in output
+        return ", ".join(f"r{index}" for index in self.members) + " are equal" in output
+
+    def check_settings(self) -> None:
+        for index in self.processes:
+            found = as_map(ask(self.ports[index], "CONFIG GET maxclients")).get("maxclients")
+            if found != str(self.clients_max(index)):
+                raise RuntimeError(f"r{index} has clients_max = {found}, unlike its own file")
 
 
 class Writer(threading.Thread):
@@ -59,11 +133,11 @@ class Writer(threading.Thread):
             succeeded = str(ask(self.port, f"RPUSH {self.port} {number}")).isdigit()
             if succeeded:
                 self.acknowledged.append(number)
-            if self.stopping.wait(0 if succeeded else 0.01):
+            if self.stopping.wait(0.002 if succeeded else 0.01):
                 return
 
-    def await_progress(self) -> None:
-        wanted = len(self.acknowledged) + WRITES_PER_STEP
+    def await_progress(self, writes: int) -> None:
+        wanted = len(self.acknowledged) + writes
         wait_until("writes succeed", lambda: len(self.acknowledged) >= wanted)
 
     def is_stored_at(self, port: int) -> bool:
@@ -73,32 +147,122 @@ class Writer(threading.Thread):
         return isinstance(stored, list) and [each for each in stored if each in known] == wanted
 
 
-def upgrade(old: Path, new: Path, backend: str) -> bool:
-    cluster = MixedCluster(old, backend)
-    with running(cluster):
-        writers = [Writer(port) for port in cluster.ports]
-        # The second node is also rolled back once, which must work until the last one is upgraded.
-        for index, build in [(2, old), (0, new), (1, new), (1, old), (1, new), (2, new)]:
-            cluster.replace(index, build)
-            for writer in writers:
-                writer.await_progress()
+class Upgrade:
+    """One cluster under load. Each case is a method."""
+
+    def __init__(self, cluster: MixedCluster, old: Path, new: Path) -> None:
+        self.cluster = cluster
+        self.old = old
+        self.new = new
+        self.writes_per_step = 100
+        self.writers = [Writer(cluster.ports[index]) for index in MEMBERS]
+
+    def replace(self, *steps: tuple[int, Path]) -> None:
+        for index, build in steps:
+            self.cluster.replace(index, build)
+            for writer in self.writers:
+                writer.await_progress(self.writes_per_step)
+            self.cluster.check_settings()
+
+    def replace_members(self) -> None:
+        """The second node is also rolled back once, which must work until the last is upgraded."""
+        old, new = self.old, self.new
+        self.replace((2, old), (0, new), (1, new), (1, old), (1, new), (2, new))
+
+    def expect_applied(self, *arguments: str) -> None:
+        state, steps = self.cluster.change("apply", "--timeout", "120s", *arguments)
+        if state not in ("applied", "unchanged"):
+            raise RuntimeError(f"the change is {state}, before {steps}")
+
+    def never_applied(self) -> None:
+        self.replace_members()
+
+    def applied(self) -> None:
+        self.expect_applied("--renew", "kv")
+        self.replace_members()
+
+    def held_handover(self) -> None:
+        """Most of the successor's members are down, so every upgrade meets the handover."""
+        cluster = self.cluster
+        # The cluster abandons a handover that makes no progress for a minute.
+        self.writes_per_step = 10
+        cluster.members = [0, 3, 4]
+        for index in (3, 4):
+            cluster.stop(index)
+        cluster.write_file(0)
+        cluster.change("apply", "--no-wait", "--renew", "kv", "--without", "r3", "--without", "r4")
+
+        def is_handing_over() -> bool:
+            state, steps = cluster.change("plan")
+            return state == "applying" and steps[0].startswith("hand over kv")
+
+        wait_until("the handover begins", is_handing_over)
+        self.replace_members()
+        if not is_handing_over():
+            raise RuntimeError("the handover ended without a quorum of its successor")
+        self.replace((3, self.new), (4, self.new))
+        self.expect_applied()
+
+    def running_handover(self) -> None:
+        """The first upgrades interrupt the change at whichever step it has reached."""
+        self.cluster.change("apply", "--no-wait", "--renew", "kv")
+        for index in MEMBERS:
+            self.cluster.replace(index, self.new)
+        self.expect_applied()
+
+    def finish(self) -> str:
+        """The upgraded cluster must take a change, and keep its settings across it and restarts."""
+        cluster = self.cluster
+        self.expect_applied("--renew", "kv")
+        self.replace((1, self.new))
         wait_until("the replicas are equal", cluster.has_equal_replicas)
-        for writer in writers:
+        for writer in self.writers:
             writer.stopping.set()
             writer.join()
-        is_whole = all(writer.is_stored_at(port) for writer in writers for port in cluster.ports)
-    count = sum(len(writer.acknowledged) for writer in writers)
-    verdict = "all are stored once and in order" if is_whole else "SOME ARE LOST OR REPEATED"
-    print(f"{backend}: {count} acknowledged writes; {verdict}", flush=True)
-    return is_whole
+        if not all(writer.is_stored_at(port) for writer in self.writers for port in cluster.ports):
+            raise RuntimeError("SOME WRITES ARE LOST OR REPEATED")
+        count = sum(len(writer.acknowledged) for writer in self.writers)
+        return f"all {count} acknowledged writes are stored once and in order"
+
+
+CASES: dict[str, Callable[[Upgrade], None]] = {
+    "never_applied": Upgrade.never_applied,
+    "applied": Upgrade.applied,
+    "held_handover": Upgrade.held_handover,
+    "running_handover": Upgrade.running_handover,
+}
+
+
+def upgrade(old: Path, new: Path, backend: str, case: str) -> bool:
+    cluster = MixedCluster(old, backend, 5 if case == "held_handover" else 3)
+    with running(cluster):
+        run = Upgrade(cluster, old, new)
+        try:
+            CASES[case](run)
+            print(f"{backend}, {case}: {run.finish()}", flush=True)
+            return True
+        except (RuntimeError, TimeoutError) as error:
+            print(f"{backend}, {case}: FAILED: {error}\n{cluster.parley('status').stdout}")
+            for log in sorted(cluster.folder.glob("*.log")):
+                print(log.read_text(errors="replace")[-2000:], flush=True)
+            return False
+        finally:
+            for writer in run.writers:
+                writer.stopping.set()
 
 
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("old", type=Path, help="build folder of the previous release")
+    parser.add_argument("old", type=Path, help="build folder of an earlier release")
     parser.add_argument("new", type=Path, help="build folder of this source")
+    parser.add_argument("--case", choices=CASES, action="append", help="default: all")
+    parser.add_argument("--backend", action="append", help="default: multi_paxos and chain")
     arguments = parser.parse_args()
-    results = [upgrade(arguments.old, arguments.new, each) for each in ("multi_paxos", "chain")]
+    results = [
+        upgrade(arguments.old, arguments.new, backend, case)
+        for case in arguments.case or CASES
+        for backend in arguments.backend or ("multi_paxos", "chain")
+    ]
     return 0 if all(results) else 1
 
 

@@ -4,7 +4,7 @@
 # `./dev check-release`: the checks that a release needs in addition to CI. Sourced by `dev`.
 
 readonly release_stages=(sanitizers packages benchmarks backends upgrade distribution)
-readonly previous_release=e11019e1
+declare -rA release_commits=([0.2.0]=e11019e1 [0.3.0]=5099df82)
 
 # The tests in tests/packaging would skip themselves, which must not pass for a release check.
 require_namespaces() {
@@ -12,14 +12,36 @@ require_namespaces() {
     fail "check-release: the stages packages and distribution need root and Linux namespaces"
 }
 
-# Sets up both builds for the stage `upgrade`. PARLEY_PREVIOUS_BUILD may name an existing one.
-build_for_upgrade() {
-  ensure_packages python3
+# build_release RELEASE: unpacks it into build/releases, and builds it unless PARLEY_PREVIOUS_BUILD
+# names an existing build of 0.3.0. Sets `release_build`.
+build_release() {
+  local folder=build/releases/$1
+  mkdir -p "$folder"
+  git archive "${release_commits[$1]}" | tar -x -C "$folder"
+  release_build=$folder/build
+  if [[ $1 == 0.3.0 && -n ${PARLEY_PREVIOUS_BUILD:-} ]]; then
+    release_build=$PARLEY_PREVIOUS_BUILD
+  else
+    "$folder/dev" build parley every_plugin
+  fi
+}
+
+check_upgrades() {
+  local release_build scripts=$PWD/build/releases/0.3.0 name
+  ensure_packages python3 curl redis-tools
   verb_build
-  [[ -z ${PARLEY_PREVIOUS_BUILD:-} ]] || return 0
-  mkdir -p build/previous
-  git archive "$previous_release" | tar -x -C build/previous
-  build/previous/dev build parley every_plugin
+  build_release 0.2.0
+  # That release has no `parley apply`.
+  stage python3 -B tests/compatibility/upgrade.py "$release_build" build --case never_applied
+  build_release 0.3.0
+  stage python3 -B tests/compatibility/upgrade.py "$release_build" build
+  # The scripts of 0.3.0 run unchanged against this source.
+  stage "$scripts/tests/e2e/run_documents.sh" "$scripts" "$PWD/build" \
+    docs/runbooks/{backup-restore,grow-cluster,replace-node,rotate-keys,upgrade}.md \
+    docs/operating/{apply,install,links,reload}.md
+  for name in first_steps changes; do
+    stage python3 -B "$scripts/tests/compatibility/$name.py" build
+  done
 }
 
 # check-release [STAGE...]
@@ -42,11 +64,7 @@ verb_check_release() {
         verb_build parley every_plugin
         stage python3 -B tests/compatibility/backends.py --write
         ;;
-      upgrade)
-        build_for_upgrade
-        stage python3 -B tests/compatibility/upgrade.py \
-          "${PARLEY_PREVIOUS_BUILD:-build/previous/build}" build
-        ;;
+      upgrade) check_upgrades ;;
       distribution)
         ensure_packages debootstrap debian-archive-keyring iproute2 git curl jq
         say "building a clone on another distribution"
