@@ -59,12 +59,18 @@ class PeerProbe {
   void on_readable() {
     const std::ptrdiff_t size = read_some(socket_.fd(), parser_.room());
     if (size == -1) return socket_.await_readable();
-    if (size <= 0) return done_(std::nullopt);
+    if (size <= 0) return done_(hint_);
     parser_.received(static_cast<std::size_t>(size));
     ByteView message;
-    const LinkParser::Next next = parser_.next(message);
+    LinkParser::Next next = parser_.next(message);
+    if (next == LinkParser::Next::Message && !hint_) {
+      hint_ = decode_cluster_hint(message);
+      if (hint_) next = parser_.next(message);
+    }
     if (next == LinkParser::Next::Incomplete) return socket_.await_readable();
-    done_(next == LinkParser::Next::Message ? decode_cluster_hint(message) : std::nullopt);
+    // A node of 0.3.0 closes the connection instead of sending this second message.
+    if (next == LinkParser::Next::Message && hint_) hint_->identity = to_bytes(message);
+    done_(hint_);
   }
 
   EventLoop& loop_;
@@ -72,6 +78,7 @@ class PeerProbe {
   NameLookup lookup_;
   Bytes request_;
   std::size_t tried_ = 0;
+  std::optional<ClusterHint> hint_;
   LinkParser parser_{limits::toml_size_max};
   Descriptor socket_;
 };
@@ -90,6 +97,7 @@ Bytes answer_cluster_probe(ByteView probe, const Deployment& deployment, const C
                         out.u64(hint.instances_digest);
                         for (const std::string& name : hint.principals) out.text(name);
                       }));
+  if (!hint.identity.empty()) append_link_message(message, hint.identity);
   return message;
 }
 
