@@ -133,14 +133,17 @@ Result<SealedHello> Greeter::read(ByteView message) const {
 
 std::string Greeter::objection(const Hello& hello) const {
   if (hello.deployment != deployment_) return "it belongs to another deployment";
+  // The other end refuses the handshake if it has the longer list, so any difference counts here.
+  const bool differs =
+      hello.objects.digest != objects_.back() || hello.principals.digest != principals_.back();
   has_met_revision_ = has_met_revision_ || hello.objects.count == 0;
+  has_met_other_file_ = has_met_other_file_ || (hello.objects.count > 0 && differs);
   if (origin_ && hello.objects.count > 0 && hello.objects.digest != *origin_) {
     return "it started from an edited file without the cluster's revision; unless it restarts by "
            "itself, restart it while its peers run";
   }
   const bool alike = begins_alike(principals_, hello.principals);
   if (!alike || !begins_alike(objects_, hello.objects)) {
-    has_met_other_file_ = has_met_other_file_ || hello.objects.count > 0;
     return std::string{"its deployment file has different "} +
            (alike ? "objects, .ado sources, members or backends" : "[principals]") +
            ", or lists them in another order; give all nodes the same file, and add new entries "
