@@ -80,6 +80,13 @@ TEST(NodeCoverageTest, AllWorkloadsTogetherPassAndReachEveryMark) {
                  {.fault = PowerFailure, .every_ticks = 1'000'000},
                  {.fault = Wiped, .every_ticks = 1'000'000}};
   run_seeds({store, store, "apply/five_members", "apply/other_members"}, plan, 24, report);
+  // Few other seeds postpone a rebuild, or fail to store a revision.
+  plan.has_operator = false;
+  plan.faults = {{.fault = DivergedReplica, .every_ticks = 500},
+                 {.fault = LongAbsence, .every_ticks = 3'000, .lasts_ticks = {8'000, 12'000}}};
+  run_seeds({"node/three"}, plan, 40, report);
+  plan.faults = {{.fault = FailingDisk, .every_ticks = 100, .lasts_ticks = {100, 400}}};
+  run_seeds({"node/three", "node/three"}, plan, 4, report);
 
   Names marks = changing_cluster({"node/three"}).simulator->declared_notes(plan);
   for (const std::string_view rare : rare_notes) EXPECT_EQ(std::erase(marks, rare), 1U) << rare;

@@ -66,7 +66,7 @@ class Cluster final : private WorldObserver {
   std::optional<Founding> founding_of(PrincipalId /*node*/) override { return founding_; }
 
   SimulatedDeployment lab_;
-  const Tables& tables_ = lab_.simulator->tables();
+  const Tables& tables_ = *lab_.simulator->sources().settings.front().tables;
   SimulatedKeys keys_{tables_};
   std::optional<Founding> founding_;
   World world_;
@@ -128,15 +128,18 @@ TEST(FoundingTest, ALateMemberVotesOnceTheAbsentOneHasAnswered) {
 }
 
 TEST(FoundingTest, ANodeThatHasLostAHistoryKeepsEmptyNodesFromFoundingAnother) {
-  Cluster cluster{"kv_multi_paxos_3"};
-  cluster.start("123");
-  cluster.disk('1') = cluster.disk('2') = Disk{};
-  cluster.disk('3') = cluster.disk('3').with_store_as_of(0, DataLoss::Unbounded);
-  cluster.start("3", Founding::Forbidden);
-  cluster.start("123");  // Its store shows no damage any more.
-  EXPECT_EQ(cluster.voters(), "");
-  cluster.start("12", Founding::Forced);
-  EXPECT_EQ(cluster.voters(), "123");
+  for (const auto mutation : {OperatorMutation::None, OperatorMutation::EarlierGuard}) {
+    Cluster cluster{"kv_multi_paxos_3", 1, mutation};
+    cluster.start("123");
+    cluster.disk('1') = cluster.disk('2') = Disk{};
+    cluster.disk('3') = cluster.disk('3').with_store_as_of(0, DataLoss::Unbounded);
+    cluster.start("3", Founding::Forbidden);
+    cluster.start("123");  // Its store shows no damage any more.
+    EXPECT_EQ(cluster.voters().empty(), mutation == OperatorMutation::None);
+    if (mutation != OperatorMutation::None) continue;
+    cluster.start("12", Founding::Forced);
+    EXPECT_EQ(cluster.voters(), "123");
+  }
 }
 
 TEST(FoundingTest, APeerThatNeverMetAnEmptiedNodeStillKnowsThatItHadData) {
