@@ -187,9 +187,13 @@ void StorageFaults::lose_records(PrincipalId node, Prng& prng) {
   const PrincipalId second = peers[prng.below(peers.size())];
   const bool hits_two =
       losses_.empty() && !without_ && !members_change_ && is_sound(node) && is_sound(second);
+  const bool was_damaged = ever_damaged_.contains(node) || ever_damaged_.contains(second);
   LostRecords first = rot(node);
   if (!hits_two) return;
   lost_records_ = {{node, std::move(first)}, {second, rot(second)}};
+  // The damage may take the record that ended an earlier recovery. That member then counts as lost,
+  // and the other one as torn, so the object has to stop.
+  if (was_damaged) losses_.at(node).redundancy = Redundancy::Exceeded;
   polls_until_put_back_ = polls_for_repair;
   cluster_.start(second);
 }

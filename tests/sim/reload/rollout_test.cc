@@ -8,6 +8,7 @@
 #include "apps/parley/campaign/campaign.h"
 #include "core/loader/loader.h"
 #include "core/loader/sha256.h"
+#include "tests/fixtures/finished_callers.h"
 #include "tests/support/directories.h"
 #include "tests/support/repetitions.h"
 
@@ -94,7 +95,7 @@ TEST_P(RolloutTest, InvariantsAndProgressHoldUnderEveryFaultClass) {
                   << run.violation->message;
   }
   EXPECT_EQ(report.runs, seeds);
-  EXPECT_EQ(report.callers_done, report.callers);
+  expect_finished_callers(report);
 }
 
 TEST_P(RolloutTest, WithoutFaultsEveryNodeReloadsAndNoFrameIsRejected) {

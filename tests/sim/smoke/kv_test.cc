@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include "apps/parley/campaign/campaign.h"
+#include "tests/fixtures/finished_callers.h"
 #include "tests/fixtures/simulated_deployment.h"
 #include "tests/support/repetitions.h"
 
@@ -88,7 +89,7 @@ TEST(KvSimulationTest, CollectionsScriptsAndQueuesAreLinearizable) {
                       << run.violation->invariant << ": " << run.violation->message;
       }
       // A client is done only after a call has succeeded, which takes the latest cluster version.
-      EXPECT_EQ(report.callers_done, report.callers);
+      expect_finished_callers(report);
       EXPECT_EQ(report.callers, 8 * seeds);
     }
   }

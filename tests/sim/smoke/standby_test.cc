@@ -9,6 +9,7 @@
 #include "apps/lab/world/keys.h"
 #include "apps/lab/world/processes.h"
 #include "core/kernel/clock_drift.h"
+#include "tests/fixtures/finished_callers.h"
 #include "tests/fixtures/simulated_deployment.h"
 
 namespace parley::standby_test {
@@ -156,7 +157,7 @@ TEST(StandbyTest, WhoWasAwayForLongStandsBy) {
   for (const RunReport& run : report.violations) {
     ADD_FAILURE() << run.seed << ": " << run.violation->invariant << ": " << run.violation->message;
   }
-  EXPECT_EQ(report.callers_done, report.callers);
+  expect_finished_callers(report);
   EXPECT_GT(report.notes["engine_members_replaced"], 0u);
 }
 
