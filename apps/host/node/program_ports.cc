@@ -238,9 +238,8 @@ void ProgramPorts::keep_evidence(const NodeOutput::Told& told) {
       std::filesystem::path{tables_.deployment.data_dir} / node / "evidence";
   const std::filesystem::path file =
       folder / (evidence->instance + '.' + evidence->audit + '.' + issuer);
-  std::error_code unmade;  // Then the file cannot be written, which is said.
-  std::filesystem::create_directories(folder, unmade);
-  const Status kept = replace_file(file, told.value);
+  Status kept = make_directory_durably(folder);
+  if (kept) kept = replace_file(file, told.value);
   log_warning(node, "'" + issuer + "' equivocated: it issued two statements where AUDIT " +
                         evidence->audit + " of '" + evidence->instance + "' allows one; " +
                         (kept ? "check the proof with: parley verify evidence FILE " +

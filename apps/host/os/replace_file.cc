@@ -7,6 +7,8 @@
 #include <cerrno>
 #include <cstring>
 
+#include "apps/host/os/durable_file.h"
+
 namespace parley {
 namespace {
 
@@ -21,12 +23,10 @@ Status replace_file(const std::filesystem::path& path, ByteView content) {
   const int fd = ::open(aside.c_str(), O_WRONLY | O_CREAT | O_TRUNC | O_CLOEXEC, 0644);
   if (fd < 0) return unwritable(aside);
   const bool written =
-      ::write(fd, content.data(), content.size()) == static_cast<ssize_t>(content.size()) &&
-      ::fsync(fd) == 0;
+      ::write(fd, content.data(), content.size()) == static_cast<ssize_t>(content.size());
+  Status committed = written ? commit_file(fd, aside, path) : unwritable(aside);
   ::close(fd);
-  if (!written) return unwritable(aside);
-  if (::rename(aside.c_str(), path.c_str()) != 0) return unwritable(path);
-  return sync_directory(path.parent_path());
+  return committed;
 }
 
 Status sync_directory(const std::filesystem::path& directory) {

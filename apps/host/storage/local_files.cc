@@ -10,6 +10,7 @@
 #include <fstream>
 
 #include "apps/host/keys/sha256_stream.h"
+#include "apps/host/os/durable_file.h"
 #include "apps/host/os/incremental_sync.h"
 #include "apps/host/os/replace_file.h"
 
@@ -46,11 +47,7 @@ class LocalOutput final : public FileOutput {
     return status_;
   }
 
-  Status commit() override {
-    if (status_) check(::fdatasync(fd_) == 0);
-    if (status_) check(::rename(aside_.c_str(), path_.c_str()) == 0);
-    return status_ ? sync_directory(path_.parent_path()) : status_;
-  }
+  Status commit() override { return status_ ? commit_file(fd_, aside_, path_) : status_; }
 
  private:
   void check(bool succeeded) {

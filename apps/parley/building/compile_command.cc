@@ -5,11 +5,11 @@
 
 #include <cctype>
 #include <filesystem>
-#include <fstream>
 #include <optional>
 #include <sstream>
 
 #include "apps/host/deployment/text_file.h"
+#include "apps/host/os/durable_file.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/opened_deployment.h"
 #include "apps/lang/ado/compile.h"
@@ -29,14 +29,6 @@ namespace {
 
 namespace fs = std::filesystem;
 
-Status write(const fs::path& path, const std::string& text) {
-  std::ofstream out{path, std::ios::binary};
-  out << text;
-  out.close();
-  if (out) return {};
-  return Error{ErrorCode::Io, path.string() + ": cannot be written"};
-}
-
 /// Whether every error is in a BODY CPP: the compiler places those in the program's source.
 bool is_authors_fault(const std::string& words, const std::string& source) {
   std::istringstream lines{words};
@@ -51,7 +43,8 @@ bool is_authors_fault(const std::string& words, const std::string& source) {
 
 int build(const CompileRequest& request, const std::string& cpp) {
   const fs::path file = fs::path{request.output}.replace_extension(".parley.cc");
-  if (Status written = write(file, cpp); !written) return fail(written.error(), request.json);
+  if (Status written = write_output_file(file, cpp); !written)
+    return fail(written.error(), request.json);
   BuildRequest build{.source = file, .output = request.output};
   if (request.checked) build.options.emplace_back("-DPARLEY_CHECK_BODIES");
   const Result<std::string> refused =
@@ -107,7 +100,7 @@ std::optional<std::string> cpp_of_protocols(const CompileRequest& request, Sourc
 
 int write_output(const CompileRequest& request, const std::string& cpp) {
   if (!request.output.ends_with(".cc")) return build(request, cpp);
-  const Status written = write(request.output, cpp);
+  const Status written = write_output_file(request.output, cpp);
   return written ? exit_code::ok : fail(written.error(), request.json);
 }
 

@@ -6,6 +6,7 @@
 #include <iterator>
 #include <sstream>
 
+#include "apps/host/os/durable_file.h"
 #include "apps/parley/plugins/child.h"
 #include "core/api/toolchain.h"
 #include "core/base/digest.h"
@@ -105,9 +106,7 @@ Result<std::string> build_plugin(const BuildRequest& request) {
     return compiled.output + (compiled.failure.empty() ? "" : "the compiler " + compiled.failure) +
            '\n';
   }
-  const bool complete = append_digest(aside);
-  if (complete) fs::rename(aside, request.output, failure);
-  if (complete && !failure) return std::string{};
+  if (append_digest(aside) && commit_file(aside, request.output)) return std::string{};
   fs::remove(aside, failure);
   return Error{ErrorCode::Io, request.output.string() + ": cannot be written"};
 }

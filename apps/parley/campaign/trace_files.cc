@@ -1,10 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/parley/campaign/trace_files.h"
 
-#include <fstream>
-
 #include "apps/checkers/trace/settings.h"
 #include "apps/checkers/trace/trace.h"
+#include "apps/host/os/durable_file.h"
 
 namespace parley {
 
@@ -37,10 +36,7 @@ Result<std::vector<std::filesystem::path>> TraceFiles::write(
   std::vector<std::filesystem::path> files;
   const auto write_file = [&](const std::string& name, std::string_view bytes) {
     files.push_back(path.string() + '.' + name);
-    std::ofstream out{files.back(), std::ios::binary};
-    out.write(bytes.data(), static_cast<std::streamsize>(bytes.size()));
-    out.close();
-    return !out.fail();
+    return write_output_file(files.back(), bytes).ok();
   };
   for (const Life& life : lives_) {
     const std::string& node = tables_.deployment.principals[life.node.value].name;

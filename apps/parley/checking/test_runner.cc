@@ -5,8 +5,8 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 
+#include "apps/host/os/durable_file.h"
 #include "apps/host/startup/failure.h"
 #include "apps/parley/checking/second_thread.h"
 #include "apps/parley/exploration/search_watch.h"
@@ -14,13 +14,6 @@
 
 namespace parley {
 namespace {
-
-bool write_text(const std::string& file, const std::string& text) {
-  std::ofstream out{file, std::ios::binary};
-  out << text;
-  out.flush();
-  return static_cast<bool>(out);
-}
 
 /// Checks the tests of one source, and keeps their reports ready for the watchdog.
 class TestRunner {
@@ -92,12 +85,13 @@ class TestRunner {
 
   /// Writes the files that were asked for. Returns the name of one that cannot be written.
   std::optional<std::string> write_counterexample(const CheckReport& report) const {
-    if (!request_.html.empty() && !write_text(request_.html, as_html(report))) return request_.html;
+    if (!request_.html.empty() && !write_output_file(request_.html, as_html(report)))
+      return request_.html;
     if (request_.emit_test.empty()) return std::nullopt;
     const auto folder = std::filesystem::absolute(request_.emit_test).parent_path();
     const std::string text = tests_[finished_].recording(
         *report.found.violation, std::filesystem::proximate(request_.file, folder).string());
-    if (!write_text(request_.emit_test, text)) return request_.emit_test;
+    if (!write_output_file(request_.emit_test, text)) return request_.emit_test;
     return std::nullopt;
   }
 

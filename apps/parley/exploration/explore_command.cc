@@ -4,9 +4,9 @@
 #include <fmt/core.h>
 
 #include <algorithm>
-#include <fstream>
 #include <optional>
 
+#include "apps/host/os/durable_file.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/opened_deployment.h"
 #include "apps/lab/example_methods.h"
@@ -188,10 +188,8 @@ Result<ExploreOptions> options_of(const ExploreRequest& request, const Tables& t
 int deliver(const ExploreRequest& request, const ExploreReport& report) {
   const Exploration& found = report.found;
   if (!request.trace.empty() && found.counterexample) {
-    std::ofstream out{request.trace, std::ios::binary};
-    out << story_as_json(*found.counterexample);
-    out.flush();
-    if (!out) return fail(exit_code::io, request.trace + ": cannot be written", request.json);
+    const Status written = write_output_file(request.trace, story_as_json(*found.counterexample));
+    if (!written) return fail(written.error(), request.json);
   }
   fmt::print("{}", request.json ? as_json(report) : as_text(report));
   if (found.counterexample) return exit_code::check_failed;

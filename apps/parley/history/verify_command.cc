@@ -11,6 +11,7 @@
 #include <optional>
 #include <set>
 
+#include "apps/host/os/durable_file.h"
 #include "apps/host/startup/failure.h"
 #include "apps/lab/history/check.h"
 #include "apps/parley/history/verify_report.h"
@@ -124,13 +125,6 @@ int give_up(const VerifyRequest& request, history::Model model, std::string_view
   return exit_code::undecided;
 }
 
-bool write_file(const std::string& file, const std::string& content) {
-  std::ofstream out{file, std::ios::binary};
-  out << content;
-  out.flush();
-  return out.good();
-}
-
 int code_of(history::Verdict verdict) {
   switch (verdict) {
     case history::Verdict::Linearizable:
@@ -182,7 +176,7 @@ int verify_history(const VerifyRequest& request) {
   watchdog.reset();
   progress.end();
   report.seconds = std::chrono::duration<double>(Clock::now() - start).count();
-  if (!request.html.empty() && !write_file(request.html, as_html(report))) {
+  if (!request.html.empty() && !write_output_file(request.html, as_html(report))) {
     return fail(exit_code::io, request.html + ": cannot be written", request.json);
   }
   fmt::print("{}", request.json ? as_json(report) : as_text(report));

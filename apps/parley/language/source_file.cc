@@ -7,6 +7,7 @@
 #include <iostream>
 
 #include "apps/host/deployment/text_file.h"
+#include "apps/host/os/durable_file.h"
 #include "apps/lang/token.h"
 
 namespace parley::language {
@@ -48,8 +49,7 @@ Status replace_source(const std::string& name, const std::string& text) {
   out << text;
   out.close();
   if (out && !failure) fs::permissions(aside, fs::status(path).permissions(), failure);
-  if (out && !failure) fs::rename(aside, path, failure);
-  if (out && !failure) return {};
+  if (out && !failure && commit_file(aside, path)) return {};
   std::error_code ignored;
   fs::remove(aside, ignored);
   return Error{ErrorCode::Io, name + ": cannot be written"};

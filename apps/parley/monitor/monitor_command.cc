@@ -13,6 +13,7 @@
 
 #include "apps/host/admin/admin_socket.h"
 #include "apps/host/http/http_client.h"
+#include "apps/host/os/replace_file.h"
 #include "apps/host/startup/failure.h"
 #include "apps/parley/monitor/monitoring_files.h"
 #include "apps/parley/monitor/page_server.h"
@@ -55,8 +56,7 @@ struct TemporaryDirectory {
 /// Locks the directory until this process exits. Debian's Prometheus takes no lock, and two of them
 /// would corrupt the samples. Failures other than a held lock are reported by the first write.
 Status lock_for_prometheus(const fs::path& directory) {
-  std::error_code ignored;
-  fs::create_directories(directory, ignored);
+  if (!make_directory_durably(directory)) return {};
   const int fd = ::open(directory.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC);
   if (fd < 0 || ::flock(fd, LOCK_EX | LOCK_NB) == 0 || errno != EWOULDBLOCK) return {};
   ::close(fd);

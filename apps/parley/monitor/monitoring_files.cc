@@ -8,6 +8,7 @@
 #include <system_error>
 
 #include "apps/host/deployment/address.h"
+#include "apps/host/os/replace_file.h"
 #include "apps/parley/monitor/dashboards.h"
 #include "apps/parley/monitor/embedded_sources.h"
 #include "apps/parley/monitor/replace_each.h"
@@ -109,18 +110,10 @@ std::string grafana_provider(const fs::path& dashboards) {
 
 /// Renames the file into place, because a running Prometheus or Grafana may read it at any time.
 Status publish_file(const fs::path& path, const std::string& content) {
-  std::error_code error;
-  fs::create_directories(path.parent_path(), error);
-  const fs::path draft = path.string() + ".new";
-  if (!error) {
-    std::ofstream out{draft, std::ios::binary};
-    out << content;
-    out.close();
-    if (!out) error.assign(errno != 0 ? errno : EIO, std::generic_category());
-  }
-  if (!error) fs::rename(draft, path, error);
-  if (!error) return {};
-  return Error{ErrorCode::Io, "cannot write " + printable(path.string()) + ": " + error.message()};
+  Status written = make_directory_durably(path.parent_path());
+  if (written) written = replace_file(path, view_of(content));
+  if (written) return {};
+  return Error{ErrorCode::Io, printable(written.error().message)};
 }
 
 std::set<std::string> files_written_before(const fs::path& directory) {

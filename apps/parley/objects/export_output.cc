@@ -13,6 +13,8 @@
 #include <filesystem>
 #include <utility>
 
+#include "apps/host/os/durable_file.h"
+
 namespace parley {
 namespace {
 
@@ -88,14 +90,10 @@ void ExportOutput::write(ByteView bytes) {
 }
 
 Status ExportOutput::commit() {
-  // Otherwise a power failure could leave an empty file in place of the previous export.
-  if (status_ && ::fsync(fd_) != 0 && errno != EINVAL) fail_with(std::strerror(errno));
-  if (!status_ || aside_.empty()) return status_;
-  if (::rename(aside_.c_str(), path_.c_str()) == 0) {
-    aside_.clear();
-  } else {
-    fail_with(std::strerror(errno));
-  }
+  if (!status_) return status_;
+  status_ = commit_file(fd_, aside_, path_ == "-" ? "/dev/stdout" : path_);
+  // After the rename, another export may have taken the name.
+  if (!is_open_as(aside_, fd_)) aside_.clear();
   return status_;
 }
 

@@ -3,9 +3,9 @@
 
 #include <fmt/core.h>
 
-#include <fstream>
 #include <regex>
 
+#include "apps/host/os/durable_file.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/opened_deployment.h"
 #include "apps/parley/deployment/recorded_settings.h"
@@ -134,10 +134,9 @@ int draw_tree(const TreeRequest& request) {
     fmt::print("({} other partitions are not shown)\n", history.other_partitions());
   }
   if (!request.html.empty()) {
-    std::ofstream page{request.html};
-    page << tree_page(history, instance->name, deployment);
-    page.close();
-    if (!page) return fail({ErrorCode::Io, request.html + ": cannot be written"});
+    const Status written =
+        write_output_file(request.html, tree_page(history, instance->name, deployment));
+    if (!written) return fail(written.error());
     if (history.steps().size() > page_steps_max) {
       fmt::print("({} shows the first {} events)\n", request.html, page_steps_max);
     }

@@ -4,9 +4,9 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <fstream>
 #include <nlohmann/json.hpp>
 
+#include "apps/host/os/durable_file.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/opened_deployment.h"
 #include "apps/parley/objects/object_client.h"
@@ -258,11 +258,9 @@ int oracle_map(const OracleRequest& request) {
   const std::string title =
       fmt::format("program {}, map {}: {} of {}", reading.name_of(*wanted), map.number(),
                   map.present(), quantity(reading.components(*wanted).size(), "component"));
-  if (!request.svg.empty()) {
-    std::ofstream out{request.svg, std::ios::binary};
-    out << map_as_svg(map, reading.hosts(), title);
-    if (!out.flush()) return fail(exit_code::io, "cannot write " + request.svg);
-  }
+  if (!request.svg.empty() &&
+      !write_output_file(request.svg, map_as_svg(map, reading.hosts(), title)))
+    return fail(exit_code::io, "cannot write " + request.svg);
   fmt::print("{}\n{}", title, map_as_text(map, reading.hosts()));
   return exit_code::ok;
 }

@@ -5,9 +5,10 @@
 
 #include <algorithm>
 #include <filesystem>
-#include <fstream>
 
 #include "apps/host/deployment/text_file.h"
+#include "apps/host/os/durable_file.h"
+#include "apps/host/os/replace_file.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/opened_deployment.h"
 #include "apps/lang/language.h"
@@ -79,16 +80,16 @@ int prove_compiled(const mommie::Program& program, const SourceText& source,
   bool are_written = true;
   if (!request.queries.empty()) {
     std::error_code error;
-    std::filesystem::create_directories(request.queries, error);
-    if (error || !std::filesystem::is_empty(request.queries, error)) {
+    are_written = make_directory_durably(request.queries).ok();
+    if (!std::filesystem::is_empty(request.queries, error)) {
       return fail(exit_code::usage,
                   fmt::format("--queries: {}: {}", request.queries,
                               error ? error.message() : "the folder is not empty"),
                   request.json);
     }
     options.keep_query = [&](const std::string& script) {
-      std::ofstream file{fmt::format("{}/{:04}.smt2", request.queries, ++scripts_count)};
-      are_written &= static_cast<bool>(file << script << std::flush);
+      const std::string file = fmt::format("{}/{:04}.smt2", request.queries, ++scripts_count);
+      are_written &= write_output_file(file, script).ok();
     };
   }
   const ProofResult result{program, source, mommie::prover::prove(program, options)};

@@ -250,13 +250,10 @@ Status prepare_report(const std::string& file) {
   if (file.empty()) return {};
   std::error_code ignored;
   const std::filesystem::path path = std::filesystem::absolute(file, ignored);
-  std::filesystem::create_directories(path.parent_path(), ignored);
+  const Status made = make_directory_durably(path.parent_path());
   const bool replaceable =
       !std::filesystem::exists(path, ignored) || std::filesystem::is_regular_file(path, ignored);
-  if (replaceable && ::access(path.parent_path().c_str(), W_OK | X_OK) == 0 &&
-      std::filesystem::is_directory(path.parent_path(), ignored)) {
-    return {};
-  }
+  if (made && replaceable && ::access(path.parent_path().c_str(), W_OK | X_OK) == 0) return {};
   return Error{ErrorCode::Io, "--report: cannot create a regular file at " + file};
 }
 

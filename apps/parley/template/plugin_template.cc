@@ -3,9 +3,10 @@
 
 #include <fmt/core.h>
 
-#include <fstream>
 #include <iterator>
 
+#include "apps/host/os/durable_file.h"
+#include "apps/host/os/replace_file.h"
 #include "apps/host/startup/failure.h"
 #include "core/kernel/catalogue.h"
 #include "core/text/text.h"
@@ -64,13 +65,6 @@ std::vector<std::pair<std::string, std::string>> files_of(const PluginTemplate& 
   return files;
 }
 
-bool write_file(const fs::path& path, const std::string& text) {
-  std::ofstream out{path, std::ios::binary};
-  out << text;
-  out.close();
-  return out.good();
-}
-
 }  // namespace
 
 std::vector<std::string> template_kinds() {
@@ -113,13 +107,10 @@ int write_plugin_template(const PluginTemplate& request) {
                                       ": expected a new or empty directory, found files; name "
                                       "another with --directory");
   }
-  fs::create_directories(request.directory, error);
-  if (error) return fail(exit_code::io, request.directory.string() + ": " + error.message());
+  if (Status made = make_directory_durably(request.directory); !made) return fail(made.error());
   for (const auto& [name, text] : files_of(request)) {
     const fs::path path = request.directory / name;
-    if (!write_file(path, text)) {
-      return fail(exit_code::io, path.string() + ": could not be written");
-    }
+    if (Status written = write_output_file(path, text); !written) return fail(written.error());
     fmt::print("{}\n", path.string());
   }
   return exit_code::ok;

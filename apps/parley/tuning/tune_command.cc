@@ -5,10 +5,10 @@
 
 #include <algorithm>
 #include <atomic>
-#include <fstream>
 #include <thread>
 
 #include "apps/host/deployment/text_file.h"
+#include "apps/host/os/durable_file.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/opened_deployment.h"
 #include "apps/lab/tune/mechanism_timing.h"
@@ -68,10 +68,7 @@ Result<Costs> basic_costs(const TuneRequest& request, const Catalogue& catalogue
 
 Status save_costs(const TuneRequest& request, const Costs& costs) {
   if (request.save_costs.empty()) return {};
-  std::ofstream out{request.save_costs};
-  out << costs_toml(costs) << std::flush;
-  if (out) return {};
-  return Error{ErrorCode::Io, request.save_costs.string() + ": cannot be written"};
+  return write_output_file(request.save_costs, costs_toml(costs));
 }
 
 Result<std::string> list_mechanisms(const TuneRequest& request) {

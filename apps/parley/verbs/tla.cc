@@ -2,12 +2,13 @@
 #include <fmt/core.h>
 
 #include <filesystem>
-#include <fstream>
 #include <memory>
 #include <optional>
 #include <string>
 
 #include "apps/host/deployment/text_file.h"
+#include "apps/host/os/durable_file.h"
+#include "apps/host/os/replace_file.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/opened_deployment.h"
 #include "apps/lab/check/replay.h"
@@ -43,13 +44,10 @@ Result<mommie::TlaWay> read_way(const std::string& file) {
 }
 
 int write_files(const std::vector<mommie::TlaFile>& files, const std::string& directory) {
-  std::error_code error;
-  std::filesystem::create_directories(directory, error);
+  if (Status made = make_directory_durably(directory); !made) return fail(made.error());
   for (const mommie::TlaFile& file : files) {
     const std::filesystem::path path = std::filesystem::path{directory} / file.name;
-    std::ofstream out{path, std::ios::binary};
-    out << file.text;
-    if (!out.flush()) return fail(exit_code::io, path.string() + ": cannot be written");
+    if (Status written = write_output_file(path, file.text); !written) return fail(written.error());
     fmt::print("{}\n", path.string());
   }
   return exit_code::ok;
