@@ -116,7 +116,28 @@ std::optional<PluginRefusal> check_unchanged(const PluginFile& file) {
                 "a different file at the same path", "run the command again");
 }
 
+/// The owner of the factory of a user's plugin. It remembers where the code is.
+struct UsersFactory {
+  std::shared_ptr<void> factory;
+  std::filesystem::path code;
+
+  void operator()(void* /*unused*/) { factory.reset(); }
+};
+
+void record_origin(Plugin& plugin, const PluginFile& file) {
+  plugin.file = file.path;
+  if (!file.load_copy) return;
+  const std::filesystem::path copy = private_copy(file.path);
+  plugin.factory = {plugin.factory.get(),
+                    UsersFactory{plugin.factory, copy.empty() ? file.path : copy}};
+}
+
 }  // namespace
+
+std::filesystem::path loaded_file_of_user(const Plugin& plugin) {
+  const UsersFactory* const owner = std::get_deleter<UsersFactory>(plugin.factory);
+  return owner == nullptr ? std::filesystem::path{} : owner->code;
+}
 
 std::variant<Plugin, PluginRefusal> load_plugin(const PluginFile& file) {
   if (auto refusal = check_unchanged(file)) return *refusal;
@@ -162,7 +183,7 @@ LoadedPlugins load_plugins(const PluginScan& scan, std::span<const PluginKey> wa
     if (auto* refusal = std::get_if<PluginRefusal>(&result)) {
       loaded.refusals.push_back(std::move(*refusal));
     } else {
-      std::get<Plugin>(result).file = file.path;
+      record_origin(std::get<Plugin>(result), file);
       loaded.catalogue.add(std::get<Plugin>(std::move(result)));
       if (!file.warning.empty()) loaded.warnings.push_back(file.warning);
     }

@@ -3,11 +3,14 @@
 
 #include <fmt/core.h>
 
+#include "apps/control/revision/field_codec.h"
+
 namespace parley {
 namespace {
 
 constexpr std::string_view backup_magic = "PARLEYBK";
-constexpr std::uint8_t backup_format = 10;
+constexpr std::uint8_t legacy_backup_format = 10;
+constexpr std::uint8_t backup_format = 12;
 constexpr std::size_t backup_read_size = std::size_t{64} << 10;
 
 Error damaged_backup(const FilePath& file, std::string_view why) {
@@ -27,6 +30,13 @@ NextPart backup_parts(const FileInput& in, std::uint64_t begin, std::uint64_t en
 
 Error unreadable_backup(const FilePath& file, const Error& why) {
   return {ErrorCode::Io, file.string() + ": cannot be read: " + why.message};
+}
+
+/// The fields that format 12 adds to a head.
+auto added_head_fields(auto& origin, auto& entry, auto& earlier) {
+  return std::tie(origin.identity.cluster, origin.identity.writer, origin.instance, origin.history,
+                  origin.is_durable, origin.is_first_start, entry.position.entries,
+                  entry.position.methods, entry.cut_ms, earlier.last_base, earlier.archive);
 }
 
 }  // namespace
@@ -55,8 +65,11 @@ Result<BackupHead> read_backup_head(const FilePath& file) {
   Reader in{start};
   if (text_of(in.raw(backup_magic.size())) != backup_magic)
     return damaged_backup(file, "it is not a backup file");
-  if (const std::uint8_t format = in.u8(); format != backup_format)
-    return damaged_backup(file, fmt::format("expected format {}, found {}", backup_format, format));
+  const std::uint8_t format = in.u8();
+  if (format != backup_format && format != legacy_backup_format) {
+    return damaged_backup(file, fmt::format("expected format {} or {}, found {}",
+                                            legacy_backup_format, backup_format, format));
+  }
   const ByteView encoded = in.bytes();
   const bool is_intact = in.u64() == fingerprint(encoded) && in.ok();
   head.content_offset = start.size() - in.remaining();
@@ -65,13 +78,36 @@ Result<BackupHead> read_backup_head(const FilePath& file) {
   const FilePath series = file.parent_path().parent_path() / fields.text();
   const bool is_base = fields.flag();
   const std::uint64_t number = fields.varint();
-  head.span = {fields.varint(), fields.varint()};
+  head.entry.span = {fields.varint(), fields.varint()};
+  head.entry.cut_ms = head.entry.span.to_ms;
   head.origin.code = read_code(fields);
+  if (format == backup_format) {
+    std::apply([&](auto&... field) { (revision::read_field(fields, field), ...); },
+               added_head_fields(head.origin, head.entry, head.earlier));
+  }
   if (!is_intact || !fields.finished() || head.content_offset + sizeof(Digest) > head.file_size)
     return damaged_backup(file, "its header is damaged, or it is truncated");
   if (backup_file_path(series, is_base, number) != file)
     return damaged_backup(file, "it was written under another name, or in another folder");
   return head;
+}
+
+Result<bool> BackupFileCheck::advance(std::uint64_t& budget) {
+  const Result<FileInput> in = file_.system().open(file_.string());
+  if (!in) return unreadable_backup(file_, in.error());
+  const Error wrong = damaged_backup(file_, "its checksum is wrong, so it is damaged or truncated");
+  if (in->size < offset_ + sizeof(Digest)) return wrong;
+  const std::uint64_t end = in->size - sizeof(Digest);
+  const std::uint64_t size = std::min(budget, end - offset_);
+  Status status;
+  const NextPart next = backup_parts(*in, offset_, offset_ + size, status);
+  for (ByteView part = next(); !part.empty(); part = next()) hash_->add(part);
+  if (!status) return unreadable_backup(file_, status.error());
+  budget -= size;
+  offset_ += size;
+  if (offset_ < end) return false;
+  if (!equal(backup_parts(*in, end, in->size, status)(), hash_->finish().bytes)) return wrong;
+  return true;
 }
 
 Status read_backup_content(const FilePath& file, const std::function<void(const NextPart&)>& read) {
@@ -80,19 +116,17 @@ Status read_backup_content(const FilePath& file, const std::function<void(const 
   const std::uint64_t end = head->file_size - sizeof(Digest);
   const Result<FileInput> in = file.system().open(file.string());
   if (!in) return unreadable_backup(file, in.error());
-  const std::unique_ptr<FileChecksum> hash = file.system().make_checksum();
+  std::uint64_t budget = UINT64_MAX;
+  if (const Result<bool> intact = BackupFileCheck{file}.advance(budget); !intact)
+    return intact.error();
   Status status;
-  const NextPart next = backup_parts(*in, 0, end, status);
-  for (ByteView part = next(); !part.empty(); part = next()) hash->add(part);
-  if (!equal(backup_parts(*in, end, head->file_size, status)(), hash->finish().bytes))
-    return damaged_backup(file, "its checksum is wrong, so it is damaged or truncated");
   read(backup_parts(*in, head->content_offset, end, status));
   if (!status) return Error{ErrorCode::Io, file.string() + ": " + status.error().message};
   return {};
 }
 
 BackupFileWriter::BackupFileWriter(const FilePath& series, const BackupOrigin& origin,
-                                   const BackupChunk& first)
+                                   const BackupChunk& first, const EarlierBackupFiles& earlier)
     : file_(series.system().create(backup_file_path(series, first.is_base, first.number).string())),
       hash_(series.system().make_checksum()) {
   const SharedBytes head = written([&](Writer& out) {
@@ -103,6 +137,8 @@ BackupFileWriter::BackupFileWriter(const FilePath& series, const BackupOrigin& o
     out.varint(first.span.from_ms);
     out.varint(first.span.to_ms);
     write_code(out, origin.code);
+    std::apply([&](const auto&... field) { (revision::write_field(out, field), ...); },
+               added_head_fields(origin, first, earlier));
   });
   write(written([&](Writer& out) {
     for (const std::uint8_t byte : view_of(backup_magic)) out.u8(byte);

@@ -4,27 +4,37 @@
 // changes afterwards.
 //
 //   file = "PARLEYBK" format:u8 head:bytes fingerprint_of_head:u64 content sha256:32
-//   head = deployment:text series:text is_base:flag number from_ms to_ms code
+//   head = deployment:text series:text is_base:flag number from_ms to_ms code      in format 10
+//          cluster writer instance history is_durable is_first_start               also in format
+//          12 entries methods cut_ms last_base archive:text
+//
+// Release 0.3.0 reads only format 10, and deletes nothing of a series that it cannot read.
 #pragma once
 
 #include <string>
 
-#include "apps/control/code/object_code.h"
-#include "apps/control/file_path.h"
-#include "apps/service/backup/backup_recorder.h"
+#include "apps/control/backup/backup_origin.h"
 #include "core/base/result.h"
 
 namespace parley {
 
-/// What all files of a series have in common.
-struct BackupOrigin {
-  std::string deployment{};
-  ObjectCode code{};
+/// What a series had stored before a file, so that a reader notices what has gone since.
+struct EarlierBackupFiles {
+  std::uint64_t last_base = 0;  ///< 0: none was complete.
+  std::string archive{};        ///< The name of the deployment's archive; empty if there is none.
+};
+
+/// The fields of a BackupChunk.
+struct BackupEntry {
+  BackupSpan span{};
+  LogPosition position{};
+  std::uint64_t cut_ms = 0;
 };
 
 struct BackupHead {
   BackupOrigin origin{};
-  BackupSpan span{};
+  BackupEntry entry{};
+  EarlierBackupFiles earlier{};
   std::uint64_t content_offset = 0;
   std::uint64_t file_size = 0;
 };
@@ -37,13 +47,29 @@ FilePath backup_file_path(const FilePath& series, bool is_base, std::uint64_t nu
 /// Also fails if the file was written under another name or for another series.
 Result<BackupHead> read_backup_head(const FilePath& file);
 
+/// Compares a file with its checksum, in as many steps as the caller likes.
+class BackupFileCheck {
+ public:
+  explicit BackupFileCheck(FilePath file)
+      : file_(std::move(file)), hash_(file_.system().make_checksum()) {}
+
+  /// Reads at most `budget` bytes, and subtracts them. False: it has not reached the end yet.
+  Result<bool> advance(std::uint64_t& budget);
+
+ private:
+  FilePath file_;
+  std::unique_ptr<FileChecksum> hash_;
+  std::uint64_t offset_ = 0;
+};
+
 /// Checks the whole file, and only then gives its content to `read`.
 Status read_backup_content(const FilePath& file, const std::function<void(const NextPart&)>& read);
 
 class BackupFileWriter {
  public:
   /// Takes only the head from `first`.
-  BackupFileWriter(const FilePath& series, const BackupOrigin& origin, const BackupChunk& first);
+  BackupFileWriter(const FilePath& series, const BackupOrigin& origin, const BackupChunk& first,
+                   const EarlierBackupFiles& earlier);
 
   /// After the last chunk, the file is durable under its name.
   Status append(const BackupChunk& chunk);

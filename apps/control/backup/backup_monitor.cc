@@ -31,12 +31,13 @@ void BackupMonitor::poll() {
   if (wanted->directory != settings_.directory || wanted->retention != settings_.retention)
     backups_.clear();
   settings_ = *wanted;
+  follow_deployment();
   const std::map<std::string, BackupSource> sources =
       backup_sources(environment_.service(), settings_);
   std::erase_if(backups_, [&](const auto& each) { return !sources.contains(each.first); });
   for (const auto& [name, source] : sources) {
     std::unique_ptr<ObjectBackup>& backup = backups_[name];
-    if (backup == nullptr) backup = std::make_unique<ObjectBackup>(environment_, name);
+    if (backup == nullptr) backup = std::make_unique<ObjectBackup>(environment_, name, archive_);
     const InstanceHealth* const health = health_.find(source.instance);
     // The positions that peers report say nothing about a log that they have not confirmed.
     const bool votes =
@@ -45,6 +46,14 @@ void BackupMonitor::poll() {
         health == nullptr || !votes ? std::nullopt : health->complete_at(environment_.now());
     backup->poll(source, complete_at, settings_);
   }
+}
+
+void BackupMonitor::follow_deployment() {
+  if (environment_.now() < follows_at_) return;
+  follows_at_ = environment_.now() + backup_settings_interval;
+  if (archive_ == nullptr)
+    archive_ = environment_.backup_queue().make_archive(environment_.directory());
+  if (archive_ != nullptr) archive_->follow(environment_.tables());
 }
 
 void BackupMonitor::add_to(dashboard::NodeReport& report) const {

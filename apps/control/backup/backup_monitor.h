@@ -29,10 +29,13 @@ class BackupMonitor {
 
  private:
   void poll();
+  void follow_deployment();
 
   NodeEnvironment& environment_;
   const NodeHealth& health_;
   BackupSettings settings_;
+  std::shared_ptr<DeploymentArchive> archive_;
+  Duration follows_at_{};
   std::map<std::string, std::unique_ptr<ObjectBackup>> backups_;
   std::unique_ptr<ServiceDriver::Timer> timer_;
 };

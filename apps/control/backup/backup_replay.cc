@@ -21,6 +21,14 @@ bool use_backup_file(BackupSeries& series, bool is_base, std::uint64_t number,
   return false;
 }
 
+bool keep_intact_archive(BackupSeries& series, std::uint64_t number) {
+  const Status intact = check_archive(series.archives.at(number));
+  if (intact) return true;
+  series.problems.push_back(intact.error().message);
+  series.archives.erase(number);
+  return false;
+}
+
 Digest digest_of_replayed(const BackupSeries& series, const Object& state) {
   constexpr std::size_t part_bytes = std::size_t{1} << 20;
   const std::unique_ptr<FileChecksum> hash = series.path.system().make_checksum();
@@ -54,58 +62,84 @@ std::unique_ptr<Object> BackupReplay::load_base(BackupSeries& series, std::uint6
   return state;
 }
 
-std::unique_ptr<Object> BackupReplay::replay(BackupSeries& series, const RestorePath& path,
-                                             std::uint64_t time_ms) const {
-  std::unique_ptr<Object> state = load_base(series, path.base);
-  if (state == nullptr) return nullptr;
+std::optional<RestoredState> BackupReplay::replay(BackupSeries& series, std::uint64_t base,
+                                                  std::uint64_t time_ms) const {
+  RestoredState restored{load_base(series, base), series.node(), time_ms};
+  if (restored.state == nullptr) return std::nullopt;
   TailReplay replayed = TailReplay::Applied;
   const auto apply = [&](const NextPart& next) {
-    replayed = replay_backup_tail(next, time_ms, *state);
+    replayed = replay_backup_tail(next, time_ms, *restored.state);
     return replayed != TailReplay::Malformed;
   };
-  for (std::uint64_t number = path.base;
+  std::uint64_t last = base;  // The first tail that reaches the time.
+  for (std::uint64_t number = base;
        series.tails.contains(number) && replayed == TailReplay::Applied; ++number) {
-    if (!use_backup_file(series, false, number, apply)) return nullptr;
+    if (!use_backup_file(series, false, number, apply)) return std::nullopt;
+    if (series.tails.at(last).span.to_ms < time_ms) last = number;
   }
-  return state;
+  if (const auto later = series.archives.upper_bound(last); later != series.archives.begin()) {
+    const auto archive = std::prev(later);
+    if (keep_intact_archive(series, archive->first)) restored.archive = archive->second;
+  }
+  return restored;
+}
+
+Error BackupReplay::other_code(const BackupSeries& series) const {
+  std::string message = "at that time the object ran " + describe_code(series.origin.code) +
+                        ", and the deployment has " + describe_code(code_) +
+                        "; restore with --output and a deployment file that has the earlier code "
+                        "and another data_dir, and import the result";
+  if (!series.archives.empty())
+    message += ". That file and its plugins are in " + series.archives.begin()->second.string();
+  return {ErrorCode::Configuration, message};
+}
+
+Result<RestoredState> BackupReplay::restore_newest(std::span<BackupSeries> all) const {
+  // Each attempt that fails removes a file.
+  for (;;) {
+    const std::optional<NewestState> newest =
+        find_newest_state(all, [this](const BackupSeries& each) { return can_replay(each); });
+    if (!newest) return uncovered_time({}, 0);
+    BackupSeries& series = all[newest->series];
+    if (!can_replay(series)) return other_code(series);
+    std::optional<RestoredState> restored = replay(series, newest->base, UINT64_MAX);
+    if (!restored) continue;
+    restored->time_ms = newest->time_ms;
+    restored->shortfall = shortfall_of(all, *newest);
+    return *std::move(restored);
+  }
 }
 
 Result<RestoredState> BackupReplay::restore(std::span<BackupSeries> all,
                                             std::optional<std::uint64_t> time_ms) const {
+  if (!time_ms) return restore_newest(all);
+  if (const Status single = check_one_history_at(all, *time_ms); !single) return single.error();
   // Each attempt that fails removes a file.
   for (;;) {
-    const std::vector<BackupSpan> spans = covered_times(all);
-    const std::uint64_t wanted_ms = time_ms.value_or(spans.empty() ? 0 : spans.back().to_ms);
     BackupSeries* best = nullptr;
-    RestorePath shortest;
+    std::uint64_t best_base = 0;
     std::pair<bool, std::uint64_t> best_rank;
     for (BackupSeries& series : all) {
       for (const RestorePath& path : series.restore_paths()) {
-        const std::pair rank{can_replay(series), series.bases.at(path.base).from_ms};
-        if (!path.span.contains(wanted_ms) || rank < best_rank) continue;
+        const std::pair rank{can_replay(series), series.bases.at(path.base).span.from_ms};
+        if (!path.span.contains(*time_ms) || rank < best_rank) continue;
         best = &series;
-        shortest = path;
+        best_base = path.base;
         best_rank = rank;
       }
     }
-    if (best == nullptr) return uncovered_time(all, wanted_ms);
-    if (!can_replay(*best)) {
-      return Error{ErrorCode::Configuration,
-                   "at that time the object ran " + describe_code(best->origin.code) +
-                       ", and the deployment has " + describe_code(code_) +
-                       "; restore with --output and a deployment file that has the earlier code "
-                       "and another data_dir, "
-                       "and import the result"};
-    }
-    if (std::unique_ptr<Object> state = replay(*best, shortest, time_ms.value_or(UINT64_MAX)))
-      return RestoredState{std::move(state), best->node(), wanted_ms};
+    if (best == nullptr) return uncovered_time(all, *time_ms);
+    if (!can_replay(*best)) return other_code(*best);
+    if (std::optional<RestoredState> restored = replay(*best, best_base, *time_ms))
+      return *std::move(restored);
   }
 }
 
 void BackupReplay::verify(BackupSeries& series) const {
+  for (const auto& [number, file] : std::map{series.archives}) keep_intact_archive(series, number);
   std::set<std::uint64_t> numbers;
-  for (const auto& [number, span] : series.bases) numbers.insert(number);
-  for (const auto& [number, span] : series.tails) numbers.insert(number);
+  for (const auto& [number, entry] : series.bases) numbers.insert(number);
+  for (const auto& [number, entry] : series.tails) numbers.insert(number);
   std::unique_ptr<Object> state;
   const auto apply = [&](const NextPart& next) {
     return !state || replay_backup_tail(next, UINT64_MAX, *state) == TailReplay::Applied;

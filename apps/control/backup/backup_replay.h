@@ -5,7 +5,7 @@
 // covers is true.
 #pragma once
 
-#include "apps/control/backup/backup_directory.h"
+#include "apps/control/backup/newest_state.h"
 
 namespace parley {
 
@@ -13,6 +13,8 @@ struct RestoredState {
   std::unique_ptr<Object> state;  ///< A SessionObject.
   std::string node;
   std::uint64_t time_ms;
+  FilePath archive{};     ///< Of the deployment at that time. Empty: the series has none.
+  Shortfall shortfall{};  ///< Only of the latest state.
 };
 
 class BackupReplay {
@@ -24,8 +26,8 @@ class BackupReplay {
   bool can_replay(const BackupSeries& series) const {
     return are_compatible(series.origin.code, code_);
   }
-  /// The state at that time, from whichever intact files cover it. Without a time, it is the state
-  /// after the last method of the series that reaches furthest.
+  /// The state at that time, from whichever intact files cover it. Without a time, it is the newest
+  /// state. All series are of one cluster.
   Result<RestoredState> restore(std::span<BackupSeries> all,
                                 std::optional<std::uint64_t> time_ms) const;
   /// Checks every file. If `can_replay`, it also loads the bases, replays the tails, and compares
@@ -34,8 +36,10 @@ class BackupReplay {
 
  private:
   std::unique_ptr<Object> load_base(BackupSeries& series, std::uint64_t number) const;
-  std::unique_ptr<Object> replay(BackupSeries& series, const RestorePath& path,
-                                 std::uint64_t time_ms) const;
+  std::optional<RestoredState> replay(BackupSeries& series, std::uint64_t base,
+                                      std::uint64_t time_ms) const;
+  Result<RestoredState> restore_newest(std::span<BackupSeries> all) const;
+  Error other_code(const BackupSeries& series) const;
 
   const Object& initial_;
   ObjectCode code_;

@@ -5,7 +5,10 @@
 
 #include <algorithm>
 
+#include "apps/control/repair/history_monitor.h"
+#include "apps/control/revision/cluster_identity.h"
 #include "apps/service/coverage_mark.h"
+#include "core/kernel/recovery/guard.h"
 
 namespace parley {
 namespace {
@@ -17,12 +20,16 @@ constexpr Duration backup_catch_up_wait = 10s;
 /// A large base is not written slowly for longer, because the backup may not be usable without it.
 constexpr Duration slow_base_time_max = 30s;
 constexpr Duration backup_lag_max = std::int64_t{BackupRecorder::lag_max_ms} * 1ms;
+/// Retention counts the length of a series as time that has passed, so a series spans no such jump.
+constexpr Duration backup_clock_jump_min = 60s;
 
 }  // namespace
 
-ObjectBackup::ObjectBackup(NodeEnvironment& environment, std::string object)
+ObjectBackup::ObjectBackup(NodeEnvironment& environment, std::string object,
+                           std::shared_ptr<DeploymentArchive> archive)
     : environment_(environment),
       object_(std::move(object)),
+      archive_(std::move(archive)),
       restorable_at_(environment.now()),
       begins_at_(restorable_at_) {}
 
@@ -46,7 +53,7 @@ void ObjectBackup::warn(const std::string& problem) {
 void ObjectBackup::poll(const BackupSource& source, std::optional<Duration> complete_at,
                         const BackupSettings& settings) {
   const Duration now = environment_.now();
-  clock_offset_ = source.clock_offset;
+  follow_clock(source.clock_offset);
   if (recorder_ != nullptr) review_series(source);
   if (!source.refusal.empty()) warn(fmt::format("it is not backed up, because {}", source.refusal));
   if (source.state == nullptr) return;
@@ -54,11 +61,21 @@ void ObjectBackup::poll(const BackupSource& source, std::optional<Duration> comp
     const bool is_current = complete_at && now - *complete_at < backup_lag_max;
     if (!has_room() || now < begins_at_ + (is_current ? Duration{} : backup_catch_up_wait)) return;
     begin_series(source, settings);
+    if (recorder_ == nullptr) return;
   }
+  recorder_->on_committed(source.entries);
   if (complete_at)
     recorder_->on_complete_at(static_cast<std::uint64_t>((*complete_at + clock_offset_) / 1ms));
   recorder_->poll(*source.state, settings);
   continue_base();
+}
+
+void ObjectBackup::follow_clock(Duration offset) {
+  if (std::chrono::abs(offset - clock_offset_) >= backup_clock_jump_min) {
+    steady_since_ = environment_.now();
+    if (recorder_ != nullptr) recorder_->end("the clock has jumped");
+  }
+  clock_offset_ = offset;
 }
 
 bool ObjectBackup::has_room() const {
@@ -100,39 +117,80 @@ void ObjectBackup::review_series(const BackupSource& source) {
   }
   const std::string_view failure =
       progress.failure.empty() ? recorder_->ended_because() : progress.failure;
-  if (!failure.empty()) {
-    ++interruptions_;
-    environment_.mark(CoverageMark::BackupInterrupted);
-    warn(fmt::format("the backup is interrupted, and starts again with a new base: {}", failure));
-    begins_at_ = now + retry_pause_;
-    retry_pause_ = std::clamp(2 * retry_pause_, backup_retry_min, backup_retry_max);
+  if (!failure.empty()) interrupt(failure);
+  if (!failure.empty() || source.state == nullptr || source.instance != instance_ ||
+      history_id_on(environment_.kernel(), instance_) != history_)
+    close_series();
+}
+
+void ObjectBackup::interrupt(std::string_view failure) {
+  ++interruptions_;
+  environment_.mark(CoverageMark::BackupInterrupted);
+  warn(fmt::format("the backup is interrupted, and starts again with a new base: {}", failure));
+  begins_at_ = environment_.now() + retry_pause_;
+  retry_pause_ = std::clamp(2 * retry_pause_, backup_retry_min, backup_retry_max);
+}
+
+/// `random` becomes the node's writer id if it has none yet.
+Result<BackupOrigin> ObjectBackup::origin_of(const BackupSource& source,
+                                             std::uint64_t random) const {
+  const Tables& tables = objects_.tables();
+  const Node& kernel = environment_.kernel();
+  const auto is_durable = [&](const ObjectEntry& object) {
+    return tables.catalogue->store(object.store.name)->durable();
+  };
+  revision::HistoryIds ids;
+  for (const ObjectEntry& object : tables.deployment.objects) {
+    const std::uint64_t id = history_id_on(kernel, object.instance);
+    if (id != 0 && is_durable(object)) ids[object.instance] = id;
   }
-  if (!failure.empty() || source.state == nullptr || source.instance != instance_) close_series();
+  // The directory also has the ids of deleted instances, unless the stores were exchanged since.
+  BackupIdentity identity = read_backup_identity(environment_.directory());
+  if (revision::compare_ids(ids, identity.cluster) != revision::Kinship::Other)
+    ids.merge(identity.cluster);
+  identity.cluster = revision::identity_of(nullptr, std::move(ids)).known;
+  if (identity.writer == 0) {
+    // The numbers of a simulated driver differ only within one cluster.
+    identity.writer = (random ^ (now_ms() << 20)) | 1;
+    const Status kept = write_backup_writer(environment_.directory(), identity.writer);
+    if (!kept) return kept.error();
+  }
+  const RecoveryGuard* const guard = kernel.recovery_guard();
+  return BackupOrigin{.deployment = tables.deployment.name,
+                      .code = code_of(tables, *source.entry),
+                      .identity = std::move(identity),
+                      .instance = source.instance,
+                      .history = history_id_on(kernel, source.instance),
+                      .is_durable = is_durable(*source.entry),
+                      .is_first_start = guard == nullptr || guard->lineage().starts.size() <= 1};
 }
 
 void ObjectBackup::begin_series(const BackupSource& source, const BackupSettings& settings) {
   PARLEY_ASSERT(series_ == nullptr && !base_began_at_);
-  const Tables& tables = objects_.tables();
-  std::string name = backup_time_text(now_ms());
-  std::erase_if(name, [](char each) { return each == '-' || each == ':'; });
-  name += fmt::format("-{:08x}", objects_.driver().draw_number() >> 32);
+  const std::uint64_t random = objects_.driver().draw_number();
+  const Result<BackupOrigin> origin = origin_of(source, random);
+  if (!origin) return interrupt(origin.error().message);
   instance_ = source.instance;
+  history_ = origin->history;
   environment_.mark(CoverageMark::BackupSeriesBegun);
   const FilePath folder =
       writer_.directory(settings.directory) / object_ / environment_.name(environment_.self());
-  series_ = std::make_shared<BackupQueue::Series>(
-      BackupQueue::Series{SeriesWriter{{folder / name,
-                                        {tables.deployment.name, code_of(tables, *source.entry)},
-                                        settings.retention,
-                                        environment_.directory().string()}}});
+  series_ = std::make_shared<BackupQueue::Series>(BackupQueue::Series{SeriesWriter{
+      {.series = folder / series_folder_name(now_ms(), random, origin->identity.writer),
+       .origin = *origin,
+       .retention = settings.retention,
+       .data_dir = environment_.directory().string(),
+       .steady_since_ms = static_cast<std::uint64_t>((steady_since_ + clock_offset_) / 1ms),
+       .archive = archive_}}});
   const auto store = [this](BackupChunk chunk) {
     const bool fits = writer_.queued_bytes() < BackupQueue::queued_bytes_max;
     if (fits) writer_.add(series_, std::move(chunk));
     return fits;
   };
-  recorder_ = std::make_shared<BackupRecorder>(
-      BackupRecorder::Parts{[this] { return now_ms(); }, store, source.has_timestamps},
-      *source.state);
+  recorder_ =
+      std::make_shared<BackupRecorder>(BackupRecorder::Parts{[this] { return now_ms(); }, store,
+                                                             source.has_timestamps, source.entries},
+                                       *source.state);
   source.state->marks()->listener = recorder_;
 }
 

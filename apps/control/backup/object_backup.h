@@ -15,8 +15,9 @@ namespace parley {
 
 class ObjectBackup {
  public:
-  /// `environment` outlives it.
-  ObjectBackup(NodeEnvironment& environment, std::string object);
+  /// `environment` outlives it. `archive` may be null.
+  ObjectBackup(NodeEnvironment& environment, std::string object,
+               std::shared_ptr<DeploymentArchive> archive);
   ~ObjectBackup();
   ObjectBackup(const ObjectBackup&) = delete;
   ObjectBackup& operator=(const ObjectBackup&) = delete;
@@ -32,8 +33,11 @@ class ObjectBackup {
   std::uint64_t interruptions() const { return interruptions_; }
 
  private:
+  void follow_clock(Duration offset);
   void review_series(const BackupSource& source);
   void begin_series(const BackupSource& source, const BackupSettings& settings);
+  Result<BackupOrigin> origin_of(const BackupSource& source, std::uint64_t random) const;
+  void interrupt(std::string_view failure);
   void close_series();
   bool has_room() const;
   void continue_base();
@@ -44,8 +48,10 @@ class ObjectBackup {
   ObjectService& objects_ = environment_.service();
   BackupQueue& writer_ = environment_.backup_queue();
   std::string object_;
+  std::shared_ptr<DeploymentArchive> archive_;
   Duration clock_offset_{};
-  Duration restorable_at_;  ///< By the monotonic clock.
+  Duration steady_since_{};  ///< The offset has not jumped since then.
+  Duration restorable_at_;   ///< By the monotonic clock.
   std::uint64_t restorable_to_ms_ = 0;
   std::uint64_t interruptions_ = 0;
   Duration begins_at_;
@@ -53,6 +59,7 @@ class ObjectBackup {
   std::string warning_;
 
   InstanceId instance_{};
+  std::uint64_t history_ = 0;
   std::shared_ptr<BackupQueue::Series> series_;
   std::shared_ptr<BackupRecorder> recorder_;
   BackgroundJob job_{objects_.background()};

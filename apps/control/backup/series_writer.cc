@@ -3,12 +3,9 @@
 
 #include <utility>
 
-#include "apps/control/backup/backup_directory.h"
-
 namespace parley {
 namespace {
 
-constexpr std::uint64_t backup_prune_interval_ms = 600'000;
 /// A store on the backup's file system keeps this much and room for a few snapshots, but at most
 /// half of the capacity.
 constexpr std::uint64_t room_for_store_min = std::uint64_t{1} << 30;
@@ -21,40 +18,61 @@ SeriesWriter::Progress SeriesWriter::write(const std::optional<BackupChunk>& chu
   if (!chunk || !status_) {
     base_.reset();
   } else if (chunk->is_base && chunk->is_last) {
-    PARLEY_ASSERT(chunk->number >= last_base_);
+    PARLEY_ASSERT(chunk->number >= stored_.last_base);
     base_.reset();
-    last_base_ = chunk->number;
+    stored_.last_base = chunk->number;
     state_bytes_ = std::exchange(base_bytes_, 0);
   } else if (!chunk->is_base && !chunk->span.is_empty()) {
     tails_to_ms_ = chunk->span.to_ms;
   }
-  return {last_base_ > 0 ? tails_to_ms_ : 0, status_ ? "" : status_.error().message};
+  return {stored_.last_base > 0 ? tails_to_ms_ : 0, status_ ? "" : status_.error().message};
 }
 
 Status SeriesWriter::write_file(const BackupChunk& chunk) {
-  const bool is_first = pruned_at_ms_ == 0;
-  const auto retention_ms = static_cast<std::uint64_t>(target_.retention / 1ms);
-  const std::uint64_t now_ms = chunk.span.to_ms;
-  if (now_ms >= pruned_at_ms_ + std::min(retention_ms / 4, backup_prune_interval_ms)) {
-    pruned_at_ms_ = now_ms;
-    prune_backups(target_.series, target_.origin.deployment,
-                  now_ms - std::min(now_ms, retention_ms));
+  retention_.advance(chunk.cut_ms);
+  if (!std::exchange(has_folder_, true)) {
+    if (Status made = target_.series.make_directory(); !made) return made;
   }
-  if (Status made = is_first ? target_.series.make_directory() : Status{}; !made) return made;
   if (Status room = check_room(chunk.bytes.size()); !room) return room;
-  if (!chunk.is_base) {
-    if (Status kept = check_base(); !kept) return kept;
-    return BackupFileWriter{target_.series, target_.origin, chunk}.append(chunk);
-  }
-  if (!base_) base_.emplace(target_.series, target_.origin, chunk);
+  if (!chunk.is_base) return write_tail(chunk);
+  if (!base_) base_.emplace(target_.series, target_.origin, chunk, stored_);
   base_bytes_ += chunk.bytes.size();
   return base_->append(chunk);
 }
 
+Status SeriesWriter::write_tail(const BackupChunk& chunk) {
+  if (Status kept = check_base(); !kept) return kept;
+  if (Status archived = write_archive(chunk.number); !archived) return archived;
+  Status written = BackupFileWriter{target_.series, target_.origin, chunk, stored_}.append(chunk);
+  if (!written) return written;
+  // The rename needs no sync: a marker that a crash leaves behind the tails claims nothing false.
+  const FilePath earlier = std::exchange(
+      marker_, EndMarker{chunk.number, chunk.position, chunk.span.to_ms}.path_in(target_.series));
+  if (!earlier.empty() && earlier.system().rename(earlier.string(), marker_.string())) return {};
+  return write_whole(marker_, {});
+}
+
+Status SeriesWriter::write_archive(std::uint64_t number) {
+  const std::optional<std::string> packed =
+      target_.archive == nullptr ? std::nullopt
+                                 : target_.archive->pack_if_changed(archive_version_);
+  if (!packed) return {};
+  const FilePath file = archive_path(target_.series, number, view_of(*packed));
+  stored_.archive = file.filename();
+  return write_whole(file, view_of(*packed));
+}
+
+Status SeriesWriter::write_whole(const FilePath& file, ByteView content) const {
+  if (Status room = check_room(content.size()); !room) return room;
+  const std::unique_ptr<FileOutput> out = file.system().create(file.string());
+  const Status written = out->append(content);
+  return written ? out->commit() : written;
+}
+
 /// Tails are useless if their base has been deleted.
 Status SeriesWriter::check_base() const {
-  const FilePath file = backup_file_path(target_.series, true, last_base_);
-  if (last_base_ == 0 || file.is_file()) return {};
+  const FilePath file = backup_file_path(target_.series, true, stored_.last_base);
+  if (stored_.last_base == 0 || file.is_file()) return {};
   return Error{ErrorCode::Io, file.string() + ": it has disappeared"};
 }
 

@@ -4,9 +4,20 @@
 // disk, so it runs from a BackupQueue and not on the node's thread.
 #pragma once
 
-#include "apps/control/backup/backup_file.h"
+#include "apps/control/backup/backup_retention.h"
 
 namespace parley {
+
+/// Packs the deployment file, its sources and the user's plugins, as a node runs them.
+class DeploymentArchive {
+ public:
+  virtual ~DeploymentArchive() = default;
+  /// Belongs to the node's thread.
+  virtual void follow(const Tables& tables) = 0;
+  /// Returns a tar file and updates `version`, unless that version is still current or the files
+  /// cannot be read now. Belongs to the queue's thread.
+  virtual std::optional<std::string> pack_if_changed(std::uint64_t& version) = 0;
+};
 
 class SeriesWriter {
  public:
@@ -14,7 +25,9 @@ class SeriesWriter {
     FilePath series{};
     BackupOrigin origin{};
     Duration retention{};
-    std::string data_dir{};  ///< If it is on the same file system, room is left for it.
+    std::string data_dir{};             ///< If it is on the same file system, room is left for it.
+    std::uint64_t steady_since_ms = 0;  ///< As in BackupRetention::Rule.
+    std::shared_ptr<DeploymentArchive> archive{};  ///< It may be null.
   };
   struct Progress {
     std::uint64_t restorable_to_ms = 0;  ///< By durable files; 0: nothing yet.
@@ -28,17 +41,24 @@ class SeriesWriter {
 
  private:
   Status write_file(const BackupChunk& chunk);
+  Status write_tail(const BackupChunk& chunk);
+  Status write_archive(std::uint64_t number);
+  Status write_whole(const FilePath& file, ByteView content) const;
   Status check_base() const;
   Status check_room(std::uint64_t size) const;
 
   Target target_;
+  BackupRetention retention_{
+      {target_.series, target_.origin.identity, target_.retention, target_.steady_since_ms}};
   Status status_;
+  bool has_folder_ = false;
   std::optional<BackupFileWriter> base_;
   std::uint64_t base_bytes_ = 0;   ///< Of the base that is being written,
   std::uint64_t state_bytes_ = 0;  ///< and of the one before it.
-  std::uint64_t last_base_ = 0;
+  EarlierBackupFiles stored_;
+  std::uint64_t archive_version_ = 0;
+  FilePath marker_;
   std::uint64_t tails_to_ms_ = 0;
-  std::uint64_t pruned_at_ms_ = 0;
 };
 
 /// Runs the writers of a node in the order of their chunks. No function waits for the backup disk.
@@ -54,6 +74,10 @@ class BackupQueue {
 
   virtual ~BackupQueue() = default;
   virtual FilePath directory(const std::string& path) = 0;
+  /// For the node with this directory. Null: its deployment does not come from files.
+  virtual std::shared_ptr<DeploymentArchive> make_archive(const FilePath& /*node*/) {
+    return nullptr;
+  }
   /// As SeriesWriter::write. Every series must be closed.
   virtual void add(const std::shared_ptr<Series>& series, std::optional<BackupChunk> chunk) = 0;
   virtual SeriesWriter::Progress progress_of(const Series& series) const = 0;

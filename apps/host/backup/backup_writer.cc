@@ -6,6 +6,7 @@
 #include <mutex>
 #include <optional>
 
+#include "apps/host/backup/local_archive.h"
 #include "apps/host/storage/local_files.h"
 
 namespace parley {
@@ -77,6 +78,10 @@ BackupWriter::~BackupWriter() {
 
 FilePath BackupWriter::directory(const std::string& path) {
   return local_file(path);
+}
+
+std::shared_ptr<DeploymentArchive> BackupWriter::make_archive(const FilePath& node) {
+  return make_local_archive(node);
 }
 
 void BackupWriter::add(const std::shared_ptr<Series>& series, std::optional<BackupChunk> chunk) {

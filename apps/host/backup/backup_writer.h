@@ -20,6 +20,7 @@ class BackupWriter final : public BackupQueue {
   BackupWriter& operator=(const BackupWriter&) = delete;
 
   FilePath directory(const std::string& path) override;
+  std::shared_ptr<DeploymentArchive> make_archive(const FilePath& node) override;
   void add(const std::shared_ptr<Series>& series, std::optional<BackupChunk> chunk) override;
   SeriesWriter::Progress progress_of(const Series& series) const override;
   std::size_t queued_bytes() const override;

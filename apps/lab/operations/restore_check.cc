@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lab/operations/restore_check.h"
 
+#include "apps/control/backup/backup_clusters.h"
 #include "apps/control/backup/backup_monitor.h"
 #include "apps/control/backup/backup_replay.h"
 #include "apps/lab/run/run_setting.h"
@@ -11,7 +12,8 @@ namespace {
 constexpr int restores_per_span = 4;
 
 std::string fault_of_restore(const RunContext& run, MarkerWrites& markers,
-                             const ObjectEntry& object, const RestoredState& restored) {
+                             const ObjectEntry& object, const RestoredState& restored,
+                             bool is_latest) {
   const Duration time = static_cast<std::int64_t>(restored.time_ms) * 1ms;
   const std::vector<MarkerWrites::Marker>& written = markers.acknowledged(object);
   const std::vector<bool> present = markers.find_in(object, *restored.state);
@@ -31,13 +33,65 @@ std::string fault_of_restore(const RunContext& run, MarkerWrites& markers,
   }
   for (std::size_t i = 0; i < present.size(); ++i) {
     const MarkerWrites::Marker& marker = written[i];
-    const bool may_be_present = !knows_time || marker.sent_at < time + error_max;
+    const bool may_be_present = is_latest || !knows_time || marker.sent_at < time + error_max;
     if (present[i] ? may_be_present : marker.acknowledged_at >= complete_to) continue;
     return "the copy of " + restored.node +
            (present[i] ? " has the later key " : " lacks the acknowledged key ") + marker.key +
            " of " + backup_time_text(static_cast<std::uint64_t>(marker.acknowledged_at / 1ms));
   }
   return {};
+}
+
+/// The series that `parley backup` uses on a machine that has the directories of all members.
+std::vector<BackupSeries> own_backup(const RunContext& run, const ObjectEntry& object) {
+  const FilePath root =
+      run.nodes.machine({}).backups.at(backup_settings_of(run.simulator)->directory);
+  std::vector<BackupSeries> all = find_backup_series(root / object.name);
+  if (run.simulator.options().operator_mutation == OperatorMutation::IgnoresBackupCluster)
+    return all;
+  std::vector<BackupIdentity> own;
+  for (const PrincipalId node : run.nodes.running()) {
+    if (run.votes(node, object.instance))
+      own.push_back(read_backup_identity(run.nodes.machine(node).directory()));
+  }
+  const std::string& name = run.tables.deployment.name;
+  std::vector<BackupCluster> clusters = group_by_cluster(std::move(all), own, name);
+  const Result<std::size_t> chosen = cluster_to_report(clusters, {.deployment = name});
+  return chosen ? std::move(clusters[*chosen].series) : std::vector<BackupSeries>{};
+}
+
+/// A node's metric must not promise a time that its cluster's backup lacks.
+std::optional<Violation> check_promises(const RunContext& run, const ObjectEntry& object,
+                                        std::span<const BackupSeries> all) {
+  const std::vector<BackupSpan> spans = covered_times(all);
+  for (const PrincipalId node : run.nodes.running()) {
+    const auto& backups = run.nodes.control(node).backups().backups();
+    if (!run.votes(node, object.instance) || !backups.contains(object.name)) continue;
+    const std::uint64_t promised_ms = backups.at(object.name)->restorable_to_ms();
+    if (promised_ms <= (spans.empty() ? 0 : spans.back().to_ms)) continue;
+    return Violation{"restore_is_exact", object.name + ": expected the backup to reach " +
+                                             backup_time_text(promised_ms) + ", as " +
+                                             run.name(node) + " reports"};
+  }
+  return std::nullopt;
+}
+
+std::string fault_of_restore_to(const RunContext& run, MarkerWrites& markers,
+                                const ObjectEntry& object, std::span<BackupSeries> all,
+                                std::optional<std::uint64_t> time_ms) {
+  const bool knows_time = !run.plan.has(FaultClass::WallClockJump);
+  if (time_ms && !knows_time && !check_one_history_at(all, *time_ms)) {
+    // The operator chooses one of the series, as the message advises.
+    const auto chosen = std::ranges::find_if(all, [&](const BackupSeries& series) {
+      return std::ranges::any_of(covered_times({&series, 1}),
+                                 [&](const BackupSpan& span) { return span.contains(*time_ms); });
+    });
+    all = {chosen, 1};
+  }
+  const Result<RestoredState> restored = replay_for(*run.current, object).restore(all, time_ms);
+  if (!restored) return restored.error().message;
+  if (knows_time && !restored->shortfall.doubts.empty()) return restored->shortfall.doubts.front();
+  return fault_of_restore(run, markers, object, *restored, !time_ms);
 }
 
 }  // namespace
@@ -48,12 +102,10 @@ CheckTally check_restores(const RunContext& run, MarkerWrites& markers, Prng& pr
                    .why_not = "no backup covered a time with a write of `set KEY VALUE`"};
   if (run.plan.has(FaultClass::WallClockJump))
     tally.remarks["only the order of the writes was checked, because a wall clock was wrong"] = 1;
-  const FilePath root =
-      run.nodes.machine({}).backups.at(backup_settings_of(run.simulator)->directory);
   for (const ObjectEntry& object : run.current->deployment.objects) {
     if (markers.acknowledged(object).empty()) continue;
-    std::vector<BackupSeries> all = find_backup_series(root / object.name);
-    select_series(all, run.tables.deployment);
+    std::vector<BackupSeries> all = own_backup(run, object);
+    run.violate(check_promises(run, object, all));
     const BackupReplay replay = replay_for(*run.current, object);
     std::erase_if(all, [&](const BackupSeries& series) { return !replay.can_replay(series); });
     for (BackupSeries& series : all) {
@@ -62,18 +114,20 @@ CheckTally check_restores(const RunContext& run, MarkerWrites& markers, Prng& pr
         run.violate(
             Violation{tally.name, "expected an intact backup, found " + series.problems.front()});
     }
+    std::vector<std::optional<std::uint64_t>> times;
     for (const BackupSpan& span : covered_times(all)) {
-      for (int i = 0; i < restores_per_span; ++i, ++tally.evaluations) {
-        const std::uint64_t time_ms =
-            span.to_ms - (i == 0 ? 0 : prng.below(span.to_ms - span.from_ms + 1));
-        const Result<RestoredState> restored = replay.restore(all, time_ms);
-        const std::string fault =
-            restored ? fault_of_restore(run, markers, object, *restored) : restored.error().message;
-        if (!fault.empty())
-          run.violate(Violation{tally.name, object.name + ": expected the state at " +
-                                                backup_time_text(time_ms) + ", found that " +
-                                                fault});
-      }
+      for (int i = 0; i < restores_per_span; ++i)
+        times.emplace_back(span.to_ms - (i == 0 ? 0 : prng.below(span.to_ms - span.from_ms + 1)));
+    }
+    if (!times.empty()) times.emplace_back();
+    for (const std::optional<std::uint64_t>& time_ms : times) {
+      ++tally.evaluations;
+      const std::string fault = fault_of_restore_to(run, markers, object, all, time_ms);
+      if (fault.empty()) continue;
+      const std::string wanted =
+          time_ms ? "the state at " + backup_time_text(*time_ms) : "the latest state";
+      run.violate(
+          Violation{tally.name, object.name + ": expected " + wanted + ", found that " + fault});
     }
   }
   return tally;

@@ -10,11 +10,13 @@ namespace parley {
 struct BackupRequest {
   ObjectRequest object{};   ///< Without a name: every object that is backed up.
   std::string directory{};  ///< Empty: that of [backup].
-  std::string node{};       ///< Empty: the files of all nodes.
+  std::string node{};       ///< NODE or NODE/SERIES. Empty: the files of all nodes.
+  std::string cluster{};    ///< Empty: that of this machine's nodes, or the only one.
   // Only for a restore.
   std::string time{};
   std::string output{};  ///< Empty: the state goes into the cluster.
   bool replace = false;
+  bool accepts_loss = false;  ///< The latest state may fall short of what the files show.
 };
 
 int report_backups(const BackupRequest& request, bool verifies);

@@ -24,7 +24,9 @@ std::shared_ptr<BackupOptions> add_backup_source(CLI::App& verb, bool needs_obje
   verb.add_option("object", request.object.object, "Name of the object")->required(needs_object);
   verb.add_option("--from", request.directory, "Backup directory (default: that of [backup])")
       ->check(CLI::ExistingDirectory);
-  verb.add_option("--node", request.node, "Use only the files that this node wrote");
+  verb.add_option("--node", request.node, "Use only the files of this NODE or NODE/SERIES");
+  verb.add_option("--cluster", request.cluster,
+                  "Use the backup of this cluster, by the id that `parley backup list` prints");
   add_directories(verb, options->directories);
   return options;
 }
@@ -32,10 +34,12 @@ std::shared_ptr<BackupOptions> add_backup_source(CLI::App& verb, bool needs_obje
 void add_backup_report(CLI::App& backup, Action& action, bool verifies) {
   CLI::App* verb = verifies ? backup.add_subcommand("verify", "Check and replay every backup file")
                             : backup.add_subcommand("list", "Show the times that a backup covers");
-  verb->footer("Example:\n  parley backup " + verb->get_name() + " parley.toml\n\n" +
-               (verifies ? "Exit codes: 0 intact, 1 a file is damaged or missing, or no time is "
-                           "covered,\n3 some files need other code and were not replayed."
-                         : "It reads only the files' headers. `verify` finds damage."));
+  verb->footer(
+      "Example:\n  parley backup " + verb->get_name() + " parley.toml\n\n" +
+      (verifies
+           ? "Exit codes: 0 intact, 1 a file is damaged or missing, the latest writes cannot be\n"
+             "restored, or no time is covered, 3 some files need other code."
+           : "It reads only the files' headers. `verify` finds damage."));
   const auto options = add_backup_source(*verb, false);
   verb->add_flag("--json", options->request.object.json, "Print JSON");
   verb->callback([&action, options, verifies] {
@@ -48,8 +52,9 @@ void add_backup_restore(CLI::App& backup, Action& action) {
   verb->footer(
       "Examples:\n  parley backup restore parley.toml kv --to 2026-03-01T14:05:09Z --replace\n"
       "  parley backup restore parley.toml kv --to '10m ago' --output earlier.rdb\n\n"
-      "Exit codes: 0 restored, 65 the backup does not cover the time, 69 the object is\n"
-      "unavailable, 78 the object is not empty or ran other code at that time.");
+      "Exit codes: 0 restored, 65 the backup does not cover the time or may lack the latest\n"
+      "writes, 69 the object is unavailable, 78 the object is not empty or ran other code at\n"
+      "that time, or several backups could be meant.");
   const auto options = add_backup_source(*verb, true);
   BackupRequest& request = options->request;
   verb->add_option("--to", request.time, "RFC 3339 time, @SECONDS, 'DURATION ago' or latest")
@@ -58,6 +63,8 @@ void add_backup_restore(CLI::App& backup, Action& action) {
       "--output", request.output, "Write an export or an .rdb file, and leave the cluster alone");
   verb->add_flag("--replace", request.replace, "Overwrite the object's existing state")
       ->excludes(output);
+  verb->add_flag("--accept-loss", request.accepts_loss,
+                 "Restore the latest intact state although the backup shows later writes");
   verb->callback(
       [&action, options] { action = [options] { return restore_backup(options->complete()); }; });
 }

@@ -45,16 +45,18 @@ BackupRecorder::BackupRecorder(Parts parts, const SessionObject& committed)
 }
 
 void BackupRecorder::on_decide(std::uint64_t position, ByteView method) {
-  if (position_ != 0 && position != position_ + 1) end("the replica has skipped log entries");
+  if (position_.methods != 0 && position != position_.methods + 1)
+    end("the replica has skipped log entries");
   if (!ended_because_.empty()) return;
-  position_ = position;
+  position_.methods = position;
   if (const std::optional<HandoverMethod> step = decode_handover_method(without_settings(method)))
     may_have_moved_ = may_have_moved_ || step->step == HandoverStep::Release;
   const std::uint64_t time_ms = time_of(method);
   Writer out{tail_};
   out.varint(time_ms);
   out.bytes(method);
-  if (tail_.size() >= tail_size) store_tail();
+  // A tail that ends in a method without a timestamp may cause a gap.
+  if (tail_.size() >= (undated_offset_ ? 2 * tail_size : tail_size)) store_tail();
 }
 
 std::uint64_t BackupRecorder::time_of(ByteView method) {
@@ -63,6 +65,7 @@ std::uint64_t BackupRecorder::time_of(ByteView method) {
   const std::uint64_t stamp = parts_.has_timestamps && inner ? Reader{*inner}.varint() : 0;
   const std::uint64_t stamp_ms = std::min(stamp & (stamp_deferrable_bit - 1), now_ms);
   if (stamp_ms > 0 && (stamp & stamp_provisional_bit) == 0) {
+    date_before(stamp_ms);
     // Whatever was acknowledged before a command was stamped precedes that command in the log.
     if (!may_have_moved_) on_complete_at(stamp_ms);
     return stamp_ms;
@@ -73,7 +76,30 @@ std::uint64_t BackupRecorder::time_of(ByteView method) {
     if (!span_.is_empty() && span_.to_ms > stored_to_ms_) store_tail();
     span_.from_ms = now_ms + 1;
   }
+  if (parts_.has_timestamps) {
+    undated_ms_ = now_ms;
+    if (!undated_offset_) undated_offset_ = tail_.size();
+  }
   return now_ms;
+}
+
+/// A replica that lags dates a method after the acknowledgement of the commands that follow it, and
+/// a restore to a time in between would stop before them.
+void BackupRecorder::date_before(std::uint64_t stamp_ms) {
+  const std::uint64_t earliest_ms = std::max(stamp_ms, span_.to_ms);
+  if (stored_undated_ms_ > earliest_ms)
+    span_.from_ms = std::max(span_.from_ms, stored_undated_ms_ + 1);
+  if (undated_offset_ && undated_ms_ > earliest_ms) {
+    const Bytes undated = to_bytes(ByteView{tail_}.subspan(*undated_offset_));
+    tail_.resize(*undated_offset_);
+    Writer out{tail_};
+    for (Reader in{undated}; in.remaining() > 0;) {
+      out.varint(std::min(in.varint(), earliest_ms));
+      out.bytes(in.bytes());
+    }
+  }
+  undated_offset_.reset();
+  stored_undated_ms_ = 0;
 }
 
 void BackupRecorder::on_complete_at(std::uint64_t time_ms) {
@@ -103,11 +129,14 @@ void BackupRecorder::begin_base(const SessionObject& committed) {
   base_cursor_.clear();
   base_number_ = number_;
   base_time_ms_ = parts_.now_ms() + 1;
+  base_position_ = position_;
   base_bytes_ = bytes_since_base_ = 0;
 }
 
 void BackupRecorder::write_base_part() {
   BackupChunk chunk{true, base_number_, {base_time_ms_, base_time_ms_}};
+  chunk.position = base_position_;
+  chunk.cut_ms = base_time_ms_ - 1;
   chunk.is_last = !base_->snapshot_part(base_cursor_, backup_base_part_size, chunk.bytes);
   base_bytes_ += chunk.bytes.size();
   if (chunk.is_last) {
@@ -124,7 +153,8 @@ void BackupRecorder::store_tail() {
   if (covers_more) stored_to_ms_ = span_.to_ms;
   tail_began_ms_ = parts_.now_ms();
   bytes_since_base_ += tail_.size();
-  store({false, number_++, span_, std::exchange(tail_, {})});
+  if (std::exchange(undated_offset_, {})) stored_undated_ms_ = undated_ms_;
+  store({false, number_++, span_, std::exchange(tail_, {}), true, position_, tail_began_ms_});
 }
 
 void BackupRecorder::store(BackupChunk chunk) {

@@ -4,7 +4,7 @@
 // history of one replica. Its committed methods go into numbered tails, and base N is the state
 // before tail N. The state at a time T is a base from before T, with the methods up to the first
 // whose time is not before T. A method's time is its timestamp, or else when the replica applied
-// it.
+// it, but no later than the next command, which it would otherwise keep out of a restore.
 //
 // Nothing here is replicated, so a backup cannot hold up the log. Pure: the caller supplies the
 // time and stores the files.
@@ -28,6 +28,13 @@ struct BackupSpan {
   friend auto operator<=>(const BackupSpan&, const BackupSpan&) = default;
 };
 
+/// How far a replica has come in its log.
+struct LogPosition {
+  std::uint64_t entries = 0;  ///< As ReplicaStatus::committed, which is read only between steps.
+  std::uint64_t methods = 0;  ///< As Decide::position. It is 0 until the series has seen one.
+  friend auto operator<=>(const LogPosition&, const LogPosition&) = default;
+};
+
 /// A whole tail, or the next bytes of a base.
 struct BackupChunk {
   bool is_base = false;
@@ -37,6 +44,8 @@ struct BackupChunk {
   BackupSpan span{};
   Bytes bytes{};
   bool is_last = true;
+  LogPosition position{};    ///< Of a base, or of the end of a tail,
+  std::uint64_t cut_ms = 0;  ///< and the time when the replica was there.
 };
 
 enum class TailReplay : std::uint8_t { Applied, ReachedTime, Malformed };
@@ -55,6 +64,7 @@ class BackupRecorder final : public DecisionListener {
     /// Must not block. False: the chunk cannot be stored, which ends the series.
     std::function<bool(BackupChunk)> store;
     bool has_timestamps = false;  ///< The object's methods are Commands.
+    std::uint64_t entries = 0;    ///< As in LogPosition, of the first base.
   };
 
   BackupRecorder(Parts parts, const SessionObject& committed);
@@ -63,6 +73,7 @@ class BackupRecorder final : public DecisionListener {
   void on_restore() override { end("the replica has installed a snapshot"); }
   /// The replica has every write that was acknowledged before this time.
   void on_complete_at(std::uint64_t time_ms);
+  void on_committed(std::uint64_t entries) { position_.entries = entries; }
   /// Stores the tail and begins a base when they are due. Call it between the node's steps,
   /// unless the object has moved to a successor.
   void poll(const SessionObject& committed, const BackupSettings& settings);
@@ -81,13 +92,14 @@ class BackupRecorder final : public DecisionListener {
 
  private:
   std::uint64_t time_of(ByteView method);
+  void date_before(std::uint64_t stamp_ms);
   void begin_base(const SessionObject& committed);
   void store_tail();
   void store(BackupChunk chunk);
 
   Parts parts_;
   std::string_view ended_because_;
-  std::uint64_t position_ = 0;  ///< 0 before the first method.
+  LogPosition position_{parts_.entries};
   /// After a release, writes commit at the successor, and this log proves nothing about them.
   bool may_have_moved_ = false;
 
@@ -96,11 +108,16 @@ class BackupRecorder final : public DecisionListener {
   BackupSpan span_;
   std::uint64_t stored_to_ms_ = 0;
   std::uint64_t tail_began_ms_;
+  // The methods without a timestamp since the last one that had one.
+  std::optional<std::size_t> undated_offset_;  ///< Of the first that is in `tail_`.
+  std::uint64_t undated_ms_ = 0;               ///< The time of the last,
+  std::uint64_t stored_undated_ms_ = 0;        ///< and of the last in an earlier tail.
 
   std::unique_ptr<Object> base_;
   Bytes base_cursor_;
   std::uint64_t base_number_ = 0;
   std::uint64_t base_time_ms_ = 0;
+  LogPosition base_position_;
   std::uint64_t base_bytes_ = 0;
   std::uint64_t bytes_since_base_ = 0;
 };

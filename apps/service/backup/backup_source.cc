@@ -4,6 +4,8 @@
 #include <algorithm>
 
 #include "apps/service/handover/handover_object.h"
+#include "apps/service/object_status.h"
+#include "core/api/replica_status.h"
 #include "core/objects/engine.h"
 
 namespace parley {
@@ -28,6 +30,8 @@ BackupSource backup_source_of(ObjectService& objects, const ObjectEntry& entry, 
     source.refusal = "its backend does not show its committed state; export it instead";
   } else if (handover_stage(*state) <= HandoverStage::Sealed) {
     source.state = state;
+    if (const auto* reporter = dynamic_cast<const ReplicaReporter*>(backend_in(driver.machine(id))))
+      source.entries = reporter->replica_status().committed;
   }
   return source;
 }

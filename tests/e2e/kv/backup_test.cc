@@ -106,10 +106,60 @@ TEST_F(ContinuousBackupTest, CoversTheTimesBeforeAndAfterAHandover) {
   expect_restores(after, "1\n2\n");
 }
 
-TEST_F(ContinuousBackupTest, RestoresTheFilesOfFormat10) {
-  const std::string from = " --from " + source_root() + "/tests/fixtures/format_10/backup";
-  EXPECT_EQ(run_parley("backup verify " + file() + from).status, 0);
-  expect_restores("latest" + from, "base\ntail\n");
+TEST_F(ContinuousBackupTest, RebuildsALostClusterFromItsBackupAlone) {
+  cli("r1", "MSET a 1 b 2");
+  const std::string moment = quiet_moment("r1");
+  const std::string listed = run_parley("backup list " + file()).output;
+  const std::string lost = listed.substr(listed.find("cluster ") + 8, 16);
+  const std::size_t at = listed.find("deployment files: ");
+  ASSERT_NE(at, std::string::npos) << listed;
+  const std::string archive = listed.substr(at + 18, listed.find('\n', at) - at - 18);
+  EXPECT_EQ(run_shell("tar -xOf " + archive + " parley.toml | cmp - " + file()).status, 0);
+  for (const std::string& node : names) {
+    kill_hard(node);
+    std::filesystem::remove_all(folder() / "var" / node);
+  }
+  for (const std::string& node : names) start(node);
+  ASSERT_TRUE(serves("r1"));
+  quiet_moment("r1");
+  const Finished asked = restore("latest --replace");
+  EXPECT_EQ(asked.status, 78);
+  EXPECT_THAT(asked.output, HasSubstr("cluster " + lost));
+  expect_restores("latest --accept-loss --cluster " + lost, "1\n2\n");
+  cli("r1", "FLUSHALL");
+  expect_restores(moment, "1\n2\n");
+}
+
+TEST_F(ContinuousBackupTest, ARestoreThatFallsShortNeedsConsent) {
+  cli("r1", "SET a 1");
+  quiet_moment("r1");
+  const std::string copy = (folder() / "copy").string();
+  cli("r1", "SET b lost-with-its-tail");
+  quiet_moment("r1");
+  for (const std::string& node : names) kill_hard(node);
+  // Later bases have the key too.
+  ASSERT_EQ(
+      run_shell("grep -rl lost-with-its-tail " + (folder() / "backup").string() + " | xargs rm")
+          .status,
+      0);
+  const Finished verified = run_parley("backup verify " + file());
+  EXPECT_EQ(verified.status, 1);
+  EXPECT_THAT(verified.output, HasSubstr("it is missing"));
+  EXPECT_THAT(verified.output, HasSubstr("gap from"));
+  EXPECT_EQ(restore("latest --output " + copy).status, 65);
+  EXPECT_FALSE(std::filesystem::exists(copy));
+  for (const std::string& node : names) std::filesystem::remove_all(folder() / "var" / node);
+  EXPECT_EQ(restore("latest --accept-loss --output " + copy).status, 0);
+}
+
+TEST_F(ContinuousBackupTest, RestoresTheFilesOfEveryFormat) {
+  for (const char* format : {"10", "12"}) {
+    const std::string from =
+        " --from " + source_root() + "/tests/fixtures/format_" + format + "/backup";
+    EXPECT_EQ(run_parley("backup verify " + file() + from).status, 0);
+    cli("r1", "FLUSHALL");
+    expect_restores("latest" + from, "base\ntail\n");
+  }
 }
 
 }  // namespace

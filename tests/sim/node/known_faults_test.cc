@@ -77,8 +77,9 @@ std::vector<KnownFault> known_faults() {
       {"second_cluster_shares_backup",
        {"node/three"},
        {RestoreDrill},
-       "^restore_is_exact",
-       {"a second cluster starts"}},
+       "^restore_is_exact.*lacks the acknowledged key",
+       {"a second cluster starts"},
+       OperatorMutation::IgnoresBackupCluster},
   };
 }
 

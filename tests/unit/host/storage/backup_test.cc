@@ -6,8 +6,11 @@
 
 #include <fstream>
 
+#include "apps/control/backup/backup_clusters.h"
 #include "apps/control/backup/backup_replay.h"
+#include "apps/control/backup/series_writer.h"
 #include "apps/host/backup/backup_time.h"
+#include "apps/host/os/durable_file.h"
 #include "apps/host/storage/local_files.h"
 
 namespace parley::backup_test {
@@ -33,27 +36,54 @@ struct Letters final : Object {
   Bytes letters;
 };
 
+struct FixedArchive final : DeploymentArchive {
+  void follow(const Tables& /*tables*/) override {}
+  std::optional<std::string> pack_if_changed(std::uint64_t& version) override {
+    return std::exchange(version, 1) == 1 ? std::nullopt : std::optional<std::string>{"files"};
+  }
+};
+
+BackupOrigin origin_of(std::uint64_t cluster, std::uint64_t writer) {
+  return {"test", {}, {{{InstanceId{1}, cluster}}, writer}, InstanceId{1}, cluster, true, true};
+}
+
+std::string content_of(const std::filesystem::path& file) {
+  return *local_file(file).read();
+}
+
 class BackupTest : public ::testing::Test {
  protected:
-  BackupTest() { begin("1"); }
+  BackupTest() { begin(); }
   ~BackupTest() override { std::filesystem::remove_all(root_); }
 
-  void begin(const std::string& name) {
-    series_ = root_ / "r1" / name;
-    std::filesystem::create_directories(series_);
+  void begin(const std::string& node = "r1") {
+    series_ = root_ / node / series_folder_name(now_ms_, 0, origin_.identity.writer);
+    writer_.emplace(SeriesWriter::Target{local_file(series_), origin_, 1'000'000s, "", now_ms_,
+                                         std::make_shared<FixedArchive>()});
     const auto store = [this](const BackupChunk& chunk) {
-      std::optional<BackupFileWriter>& file = chunk.is_base ? base_ : tail_;
-      if (is_stalled_) return false;
-      if (!file) file.emplace(local_file(series_), BackupOrigin{"test"}, chunk);
-      EXPECT_TRUE(file->append(chunk));
-      if (chunk.is_last) file.reset();
-      return true;
+      if (!is_stalled_) {
+        EXPECT_EQ(writer_->write(chunk).failure, "");
+      }
+      return !is_stalled_;
     };
-    recorder_.emplace(BackupRecorder::Parts{[this] { return now_ms_; }, store, true}, replica_);
+    recorder_.emplace(BackupRecorder::Parts{[this] { return now_ms_; }, store, true, position_},
+                      replica_);
     poll(now_ms_, now_ms_);
+  }
+  /// Begins a series at this time, and ends it a second later with the letter.
+  void write_series(std::uint64_t now_ms, std::uint8_t letter, const std::string& node = "r1") {
+    now_ms_ = now_ms;
+    begin(node);
+    decide(now_ms + 500, now_ms + 500, letter);
+    poll(now_ms + 1'000, now_ms + 1'000);
+  }
+  void expire(std::uint64_t now_ms, Duration retention, std::uint64_t steady_since_ms = 0) const {
+    BackupRetention{{local_file(series_), origin_.identity, retention, steady_since_ms}}.advance(
+        now_ms);
   }
   void poll(std::uint64_t now_ms, std::uint64_t complete_ms) {
     now_ms_ = now_ms;
+    recorder_->on_committed(position_);
     recorder_->on_complete_at(complete_ms);
     recorder_->poll(replica_, {.interval = 100ms, .base_every = 10s});
     while (recorder_->is_writing_base()) recorder_->write_base_part();
@@ -76,21 +106,40 @@ class BackupTest : public ::testing::Test {
     poll(14'000, 14'000);
   }
 
-  std::string restored(std::optional<std::uint64_t> time_ms) const {
-    std::vector<BackupSeries> all = find_backup_series(local_file(root_));
-    const Result<RestoredState> found = replay_.restore(all, time_ms);
+  std::vector<BackupCluster> clusters(std::vector<BackupIdentity> own) const {
+    return group_by_cluster(find_backup_series(local_file(root_)), own, "test");
+  }
+  /// The letters, and a question mark if the restore needs the operator's consent.
+  std::string restored(std::optional<std::uint64_t> time_ms, const std::string& id = "") const {
+    std::vector<BackupCluster> all = clusters({origin_.identity});
+    const auto chosen = cluster_to_restore(all, {"test", id, false, 100s}, time_ms);
+    if (!chosen) return "choose";
+    const Result<RestoredState> found = replay_.restore(all[*chosen].series, time_ms);
     if (!found) return "refused";
     Bytes letters;
     dynamic_cast<const SessionObject&>(*found->state).inner().snapshot(letters);
-    return std::string{text_of(letters)};
+    return std::string{text_of(letters)} + (found->shortfall.empty() ? "" : "?");
   }
+  /// As `verify` finds them.
   std::vector<std::string> problems() const {
-    BackupSeries series = find_backup_series(local_file(root_)).at(0);
-    replay_.verify(series);
-    return series.problems;
+    std::vector<BackupSeries> all = clusters({origin_.identity}).front().series;
+    std::vector<std::string> found;
+    for (BackupSeries& series : all) {
+      replay_.verify(series);
+      found.insert(found.end(), series.problems.begin(), series.problems.end());
+    }
+    const auto newest = find_newest_state(all, [](const BackupSeries& /*each*/) { return true; });
+    return found.empty() && newest ? shortfall_of(all, *newest).losses : found;
   }
   std::vector<BackupSpan> covered() const {
-    return covered_times(find_backup_series(local_file(root_)));
+    return covered_times(clusters({origin_.identity}).front().series);
+  }
+  std::vector<std::filesystem::path> files() const {
+    std::vector<std::filesystem::path> found;
+    for (const auto& entry : std::filesystem::recursive_directory_iterator{root_}) {
+      if (entry.is_regular_file()) found.push_back(entry.path());
+    }
+    return found;
   }
 
   std::filesystem::path root_ = ::testing::TempDir() + "backup_test." + std::to_string(::getpid());
@@ -101,8 +150,8 @@ class BackupTest : public ::testing::Test {
   std::uint64_t now_ms_ = 999;
   std::uint64_t position_ = 7;
   bool is_stalled_ = false;
-  std::optional<BackupFileWriter> base_;
-  std::optional<BackupFileWriter> tail_;
+  BackupOrigin origin_ = origin_of(0xA, 1);
+  std::optional<SeriesWriter> writer_;
   std::optional<BackupRecorder> recorder_;
 };
 
@@ -140,12 +189,29 @@ TEST_F(BackupTest, ALateWriteWithoutATimestampLeavesAGap) {
   EXPECT_EQ(restored(8'001), "ab");
 }
 
+// Goal: seed 904 of tests/sim/node/plan.toml, in which a replica applied 700 ms of its log at once.
+TEST_F(BackupTest, ALateWriteWithoutATimestampKeepsNoAcknowledgedCommandOut) {
+  decide(2'700, 1'900, 'a');
+  decide(2'700, 0, 'b');
+  decide(2'700, 2'000, 'c');
+  poll(3'000, 3'000);
+  EXPECT_EQ(restored(2'000), "a");
+  EXPECT_EQ(restored(2'600), "abc");
+  // Its time cannot be corrected once its tail is stored.
+  decide(4'700, 0, 'd');
+  poll(4'700, 3'000);
+  decide(4'700, 4'000, 'e');
+  poll(5'000, 5'000);
+  EXPECT_EQ(restored(4'600), "refused");
+  EXPECT_EQ(restored(4'701), "abcde");
+}
+
 TEST_F(BackupTest, ASeriesCoversNothingAfterItHasMissedAWrite) {
   const std::function<void()> breaks[] = {[&] { recorder_->on_restore(); }, [&] { ++position_; },
                                           [&] { is_stalled_ = true; }, [&] { poll(1, 0); }};
   for (std::uint64_t start_ms = 10'000; const auto& happen : breaks) {
     now_ms_ = start_ms;
-    begin(std::to_string(start_ms));
+    begin();
     decide(start_ms + 100, start_ms + 100, 'a');
     poll(start_ms + 200, start_ms + 200);
     happen();
@@ -201,27 +267,198 @@ TEST_F(BackupTest, OtherCodeDoesNotReplayASeries) {
             ErrorCode::Configuration);
 }
 
+TEST_F(BackupTest, AfterTheLossOfAnyFileARestoreIsExactOrBothCommandsNameTheLoss) {
+  write_two_bases();
+  decide(14'500, 14'500, 'c');
+  poll(15'000, 15'000);
+  write_series(20'000, 'd');
+  decide(21'500, 21'500, 'e');
+  poll(22'000, 22'000);
+  const std::map<std::optional<std::uint64_t>, std::string> states{
+      {1'000, ""},     {3'000, "a"},     {14'000, "ab"},    {15'000, "abc"},
+      {20'001, "abc"}, {21'000, "abcd"}, {22'000, "abcde"}, {std::nullopt, "abcde"}};
+  ASSERT_THAT(problems(), ElementsAre());
+  for (const auto& [time_ms, state] : states) ASSERT_EQ(restored(time_ms), state);
+  ASSERT_EQ(files().size(), 12U) << "3 bases, 5 tails, 2 archives and 2 end markers";
+  for (const std::filesystem::path& file : files()) {
+    const std::string intact = content_of(file);
+    std::vector<std::optional<std::string>> damages{std::nullopt};
+    for (const std::size_t at : {std::size_t{0}, intact.size() / 2, intact.size() - 1}) {
+      if (intact.empty()) break;
+      damages.emplace_back(intact.substr(0, at));
+      damages.emplace_back(intact)->at(at) ^= 1;
+    }
+    for (const std::optional<std::string>& damaged : damages) {
+      SCOPED_TRACE(file.string() + (damaged ? " is damaged" : " is removed"));
+      std::filesystem::remove(file);
+      if (damaged) std::ofstream{file} << *damaged;
+      const bool is_marker = intact.empty();
+      EXPECT_EQ(::testing::Value(problems(), ::testing::Contains(HasSubstr(file.string()))),
+                !is_marker);
+      for (const auto& [time_ms, state] : states) {
+        const std::string found = restored(time_ms);
+        EXPECT_TRUE(found == state || (!is_marker && (found == "refused" || found.ends_with('?'))))
+            << found << " in place of " << state;
+      }
+      std::ofstream{file} << intact;
+    }
+  }
+}
+
+TEST_F(BackupTest, TheLatestStateNeedsConsentIfANewerSeriesNeverGotItsBase) {
+  write_two_bases();
+  write_series(20'000, 'c');
+  std::filesystem::remove_all(series_);
+  writer_.emplace(SeriesWriter::Target{local_file(series_), origin_, 1'000'000s});
+  writer_->write(BackupChunk{false, 1, {20'001, 21'000}, {}, true, {10, 10}, 21'000});
+  EXPECT_EQ(restored(std::nullopt), "ab?");
+  EXPECT_THAT(problems(), ElementsAre(HasSubstr("has later writes")));
+  EXPECT_THAT(uncovered_times(find_backup_series(local_file(root_))),
+              ElementsAre(BackupSpan{14'001, 21'000}));
+}
+
+TEST_F(BackupTest, AnotherNodeMakesUpForALostTail) {
+  write_two_bases();
+  std::filesystem::remove(backup_file_path(local_file(series_), false, 2).string());
+  EXPECT_EQ(restored(std::nullopt), "a?");
+  write_series(20'000, 'c', "r2");
+  EXPECT_EQ(restored(std::nullopt), "abc");
+}
+
+TEST_F(BackupTest, TheLogAndNotTheClockDecidesWhatIsLatest) {
+  write_series(900'000, 'a', "r2");
+  write_series(20'000, 'b');
+  EXPECT_EQ(restored(std::nullopt), "ab?") << "old directories would look the same";
+  EXPECT_THAT(problems(), ElementsAre());
+  origin_.instance = InstanceId{2};
+  position_ = 0;
+  write_series(1'000'000, 'c');
+  EXPECT_EQ(restored(std::nullopt), "abc") << "a handover begins a new log";
+}
+
+TEST_F(BackupTest, ALogInMemoryIsOrderedByTime) {
+  origin_ = {.deployment = "test", .identity = {.writer = 1}};
+  write_series(20'000, 'a');
+  position_ = 0;
+  write_series(30'000, 'b');
+  EXPECT_EQ(restored(std::nullopt), "ab");
+}
+
+TEST_F(BackupTest, ABaseOfANodeWithoutAQuorumCanBeTheLatestState) {
+  write_two_bases();
+  decide(14'001, 14'001, 'c');
+  now_ms_ = 30'000;
+  begin();
+  EXPECT_THAT(covered(), ElementsAre(BackupSpan{1'000, 14'000}));
+  EXPECT_EQ(restored(std::nullopt), "abc");
+}
+
+TEST_F(BackupTest, ADrillNeitherChangesNorDeletesTheBackupOfProduction) {
+  write_two_bases();
+  const std::vector<std::filesystem::path> production = files();
+  origin_ = origin_of(0xB, 2);
+  write_series(13'000, 'x');
+  write_series(20'000, 'y');
+  expire(99'000, 1s);
+  for (const auto& file : production) EXPECT_TRUE(std::filesystem::exists(file)) << file;
+  origin_ = origin_of(0xA, 1);
+  EXPECT_EQ(restored(std::nullopt), "ab");
+  EXPECT_EQ(restored(21'000), "refused");
+}
+
+TEST_F(BackupTest, ANewClusterRestoresALostOneButDoesNotGuess) {
+  write_two_bases();
+  origin_ = origin_of(0xB, 2);
+  EXPECT_EQ(restored(std::nullopt), "choose") << "it has no backup of its own yet";
+  write_series(20'000, 'x');
+  EXPECT_EQ(restored(3'000), "a");
+  EXPECT_EQ(restored(std::nullopt), "choose");
+  EXPECT_EQ(restored(std::nullopt, "000000000000000a"), "ab");
+  EXPECT_EQ(restored(std::nullopt, "a typo"), "choose");
+  poll(200'000, 200'000);
+  EXPECT_EQ(restored(std::nullopt), "abx") << "it has run for the whole retention";
+  origin_.identity = {};
+  EXPECT_EQ(restored(3'000), "choose") << "on a machine without a data directory";
+}
+
+TEST_F(BackupTest, NodesWithoutHistoryIdsAreOneClusterUntilANameHasTwoDirectories) {
+  std::filesystem::remove_all(root_);
+  const auto write_as = [&](std::uint64_t writer, const std::string& node) {
+    origin_ = {.deployment = "test", .identity = {.writer = writer}, .is_durable = true};
+    write_series(10'000 * writer, 'a', node);
+    return clusters({}).size();
+  };
+  EXPECT_EQ(write_as(1, "r1"), 1U);
+  EXPECT_EQ(write_as(2, "r2"), 1U);
+  const std::vector<std::filesystem::path> earlier = files();
+  EXPECT_EQ(write_as(3, "r1"), 3U);
+  expire(99'000, 1s);
+  for (const auto& file : earlier) EXPECT_TRUE(std::filesystem::exists(file)) << file;
+}
+
+TEST_F(BackupTest, TwoSeriesOfOneNodeAtOneTimeNeedAChoice) {
+  write_two_bases();
+  write_series(5'000, 'x');
+  poll(9'000, 9'000);
+  EXPECT_EQ(restored(3'000), "a");
+  EXPECT_EQ(restored(8'000), "refused");
+}
+
 TEST_F(BackupTest, RetentionKeepsWhatTheCutoffNeeds) {
   write_two_bases();
-  begin("2");
+  const std::filesystem::path first = series_;
+  begin();
   poll(15'000, 15'000);
-  prune_backups(local_file(series_), "another deployment", 99'000);
   const std::map<std::uint64_t, std::uint64_t> kept{
       {12'000, 1'000}, {12'001, 12'001}, {14'000, 12'001}, {99'000, 14'001}};
   for (const auto& [cutoff_ms, from_ms] : kept) {
-    prune_backups(local_file(series_), "test", cutoff_ms);
+    expire(cutoff_ms + 5'000, 5s);
     EXPECT_THAT(covered(), ElementsAre(BackupSpan{from_ms, 15'000})) << cutoff_ms;
+    EXPECT_THAT(problems(), ElementsAre());
   }
-  EXPECT_FALSE(std::filesystem::exists(root_ / "r1" / "1"));
+  EXPECT_FALSE(std::filesystem::exists(first));
+}
+
+TEST_F(BackupTest, AClockThatJumpsAheadExpiresNothing) {
+  write_two_bases();
+  write_series(9'000'000, 'c');
+  expire(9'001'000, 10s, 9'000'000);
+  EXPECT_EQ(restored(3'000), "a");
+  expire(9'010'001, 10s, 9'000'000);
+  EXPECT_EQ(restored(3'000), "refused");
+}
+
+TEST_F(BackupTest, RetentionKeepsASeriesThatIsFurtherInTheLog) {
+  write_two_bases();
+  position_ = 1;
+  write_series(20'000, 'c');
+  expire(99'000, 1s);
+  EXPECT_EQ(restored(14'000), "ab");
+}
+
+TEST_F(BackupTest, ADamagedBaseReplacesNoEarlierOne) {
+  write_two_bases();
+  std::ofstream{backup_file_path(local_file(series_), true, 2).string(), std::ios::app} << '!';
+  expire(99'000, 1s);
+  EXPECT_EQ(restored(std::nullopt), "ab");
 }
 
 TEST_F(BackupTest, ABaseOfALaggingReplicaDoesNotReplaceTheLastOneThatCanBeRestored) {
   write_two_bases();
-  begin("2");
+  begin();
   decide(15'000, 14'000, 'c');
   poll(16'000, 14'000);
-  prune_backups(local_file(series_), "test", 99'000);
-  EXPECT_EQ(restored(std::nullopt), "ab");
+  expire(99'000, 1s);
+  EXPECT_EQ(restored(14'000), "ab");
+}
+
+TEST_F(BackupTest, AnOutputFileKeepsItsLinkAndReportsAFailure) {
+  std::filesystem::create_symlink("target", root_ / "link");
+  ASSERT_TRUE(write_output_file(root_ / "link", "text"));
+  EXPECT_EQ(content_of(root_ / "target"), "text");
+  EXPECT_TRUE(write_output_file("/dev/null", "text"));
+  EXPECT_THAT(write_output_file("/dev/full", "text").error().message, HasSubstr("No space"));
+  EXPECT_FALSE(write_output_file(root_ / "none" / "file", "text"));
 }
 
 TEST(BackupTimeTest, ATimeNeedsItsZone) {

@@ -1,0 +1,166 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/control/backup/backup_retention.h"
+
+#include <algorithm>
+
+namespace parley {
+namespace {
+
+constexpr std::uint64_t backup_prune_interval_ms = 600'000;
+constexpr std::uint64_t retention_check_bytes = std::uint64_t{8} << 20;
+
+/// A series may have tens of thousands of files, so retention reads only a few of their heads.
+struct RetainedSeries {
+  SeriesFolder folder;
+  BackupHead first;
+  BackupHead last;
+  /// The latest base that is old enough and can be restored, and the files that restore needs.
+  std::uint64_t anchor = 0;
+  BackupEntry anchor_entry{};
+  std::vector<FilePath> anchor_files{};
+
+  bool never_had_base() const { return folder.bases.empty() && last.earlier.last_base == 0; }
+  void find_anchor(std::uint64_t cutoff_ms, const std::set<std::string>& damaged);
+  bool supersedes(const RetainedSeries& other) const {
+    return anchor > 0 && anchor_entry.span.from_ms > other.last.entry.cut_ms &&
+           !std::is_lt(compare_in_log({&first.origin, anchor_entry.position},
+                                      {&other.last.origin, other.last.entry.position}));
+  }
+};
+
+void RetainedSeries::find_anchor(std::uint64_t cutoff_ms, const std::set<std::string>& damaged) {
+  for (auto at = folder.bases.rbegin(); at != folder.bases.rend(); ++at) {
+    std::vector<FilePath> needed{backup_file_path(folder.path, true, *at)};
+    const Result<BackupHead> base = read_backup_head(needed.front());
+    if (!base || base->entry.span.from_ms > cutoff_ms) continue;
+    for (std::uint64_t number = *at; !damaged.contains(needed.back().string()); ++number) {
+      needed.push_back(backup_file_path(folder.path, false, number));
+      const Result<BackupHead> tail = read_backup_head(needed.back());
+      if (!tail || damaged.contains(needed.back().string())) break;
+      if (tail->entry.span.is_empty() || tail->entry.span.to_ms < base->entry.span.from_ms)
+        continue;
+      anchor = *at;
+      anchor_entry = base->entry;
+      anchor_files = std::move(needed);
+      return;
+    }
+  }
+}
+
+std::optional<BackupHead> first_readable_head(auto begin, auto end) {
+  for (; begin != end; ++begin) {
+    if (Result<BackupHead> head = read_backup_head(*begin)) return std::move(*head);
+  }
+  return std::nullopt;
+}
+
+/// The moment that has `length_ms` of these periods after it; 0 if they are too short.
+std::uint64_t retention_cutoff(std::vector<BackupSpan> periods, std::uint64_t now_ms,
+                               std::uint64_t length_ms) {
+  std::ranges::sort(periods, std::greater<>{}, &BackupSpan::to_ms);
+  for (const BackupSpan& period : periods) {
+    const std::uint64_t end_ms = std::min(period.to_ms, now_ms);
+    if (end_ms < period.from_ms) continue;
+    if (end_ms - period.from_ms >= length_ms) return end_ms - length_ms;
+    length_ms -= end_ms - period.from_ms;
+    now_ms = period.from_ms;
+  }
+  return 0;
+}
+
+/// From the end, so that an interruption leaves a shorter series and not a damaged one.
+std::vector<FilePath> whole_series(const SeriesFolder& folder) {
+  std::vector<FilePath> files{folder.path};
+  for (const auto& [number, file] : folder.archives) files.push_back(file);
+  std::ranges::copy(folder.files(), std::back_inserter(files));
+  if (folder.marker) files.push_back(folder.marker->path_in(folder.path));
+  std::ranges::reverse(files);
+  return files;
+}
+
+std::vector<FilePath> files_before_anchor(const RetainedSeries& series) {
+  if (series.anchor == 0) return {};
+  std::vector<FilePath> files = series.folder.files();
+  files.erase(std::ranges::find(files, series.anchor_files.front()), files.end());
+  const auto& archives = series.folder.archives;
+  for (auto at = archives.begin(); at != archives.end(); ++at) {
+    if (std::next(at) != archives.end() && std::next(at)->first <= series.anchor)
+      files.push_back(at->second);
+  }
+  return files;
+}
+
+/// Leaves out other series that go beyond `ended_ms`. Also deletes what failed attempts have left
+/// behind, which restores nothing.
+std::vector<RetainedSeries> own_series(const BackupRetention::Rule& rule, std::uint64_t ended_ms) {
+  std::vector<RetainedSeries> all;
+  for (const FilePath& path : rule.active.parent_path().readable_entries()) {
+    const Result<SeriesFolder> folder = SeriesFolder::list(path);
+    if (!folder || writer_of_series(path) == 0) continue;
+    const std::vector<FilePath> files = folder->files();
+    const auto first = first_readable_head(files.begin(), files.end());
+    const auto last = first_readable_head(files.rbegin(), files.rend());
+    const bool is_empty = files.empty() && writer_of_series(path) == rule.identity.writer;
+    if (!is_empty && !(first && last && is_same_cluster(first->origin.identity, rule.identity)))
+      continue;
+    if (path != rule.active && last && last->entry.cut_ms > ended_ms) continue;
+    RetainedSeries series{*folder, first.value_or(BackupHead{}), last.value_or(BackupHead{})};
+    if (path != rule.active) {
+      for (const FilePath& file : folder->unfinished) file.discard();
+    }
+    if (path == rule.active || !series.never_had_base()) {
+      if (!is_empty) all.push_back(std::move(series));
+      continue;
+    }
+    for (const FilePath& file : whole_series(*folder)) file.discard();
+  }
+  return all;
+}
+
+}  // namespace
+
+void BackupRetention::advance(std::uint64_t now_ms) {
+  std::uint64_t budget = began_ms_ == 0 ? UINT64_MAX : retention_check_bytes;
+  if (began_ms_ == 0) began_ms_ = now_ms;
+  const std::uint64_t pause_ms =
+      std::min(static_cast<std::uint64_t>(rule_.retention / 1ms) / 4, backup_prune_interval_ms);
+  if (checks_.empty() && (planned_ms_ == 0 || now_ms >= planned_ms_ + pause_ms)) plan(now_ms);
+  for (; !checks_.empty(); checks_.pop_front()) {
+    const Result<bool> is_done = checks_.front().second.advance(budget);
+    if (is_done && !*is_done) return;
+    if (is_done) continue;
+    damaged_.insert(checks_.front().first.string());
+    expired_.clear();
+  }
+  for (const FilePath& file : std::exchange(expired_, {})) file.discard();
+}
+
+void BackupRetention::plan(std::uint64_t now_ms) {
+  planned_ms_ = now_ms;
+  const auto retention_ms = static_cast<std::uint64_t>(rule_.retention / 1ms);
+  // A cluster that runs on a copy of the data directories has the same identity. Its series goes on
+  // beside the active one.
+  std::vector<RetainedSeries> all = own_series(
+      rule_,
+      std::max(began_ms_ + BackupRecorder::lag_max_ms, now_ms - std::min(now_ms, retention_ms)));
+  std::vector<BackupSpan> steady{{rule_.steady_since_ms, now_ms}};
+  for (const RetainedSeries& series : all)
+    steady.push_back({series.first.entry.cut_ms, series.last.entry.cut_ms});
+  const std::uint64_t cutoff_ms = retention_cutoff(steady, now_ms, retention_ms);
+  for (RetainedSeries& series : all) series.find_anchor(cutoff_ms, damaged_);
+  std::set<const RetainedSeries*> relied_on;
+  for (const RetainedSeries& series : all) {
+    const auto successor = std::find_if(all.rbegin(), all.rend(), [&](const RetainedSeries& each) {
+      return &each != &series && series.folder.path != rule_.active && each.supersedes(series);
+    });
+    const bool is_superseded = successor != all.rend();
+    const std::vector<FilePath> files =
+        is_superseded ? whole_series(series.folder) : files_before_anchor(series);
+    expired_.insert(expired_.end(), files.begin(), files.end());
+    const RetainedSeries& keeper = is_superseded ? *successor : series;
+    if (files.empty() || !relied_on.insert(&keeper).second) continue;
+    for (const FilePath& file : keeper.anchor_files) checks_.emplace_back(file, file);
+  }
+}
+
+}  // namespace parley

@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Deletes the files of one node and object that the retention no longer needs. A file goes only if
+//
+//   - it is of the node's own cluster, which the files of release 0.3.0 cannot show;
+//   - an intact base of this node that can be restored follows it, in the log and in time; and
+//   - that base is older than the retention. Only the time during which a series or the running
+//     node saw a steady clock counts, so a clock that jumps ahead expires nothing.
+#pragma once
+
+#include <deque>
+
+#include "apps/control/backup/series_folder.h"
+
+namespace parley {
+
+class BackupRetention {
+ public:
+  struct Rule {
+    FilePath active{};  ///< The series that the node is writing.
+    BackupIdentity identity{};
+    Duration retention{};
+    std::uint64_t steady_since_ms = 0;  ///< The node's clock has not jumped since then.
+  };
+
+  explicit BackupRetention(Rule rule) : rule_(std::move(rule)) {}
+
+  /// Call it before each write. The first call deletes all that it can, because the disk may be
+  /// full. Later ones read a large base in parts, so that they do not hold up the tails.
+  void advance(std::uint64_t now_ms);
+
+ private:
+  void plan(std::uint64_t now_ms);
+
+  Rule rule_;
+  std::uint64_t began_ms_ = 0;
+  std::uint64_t planned_ms_ = 0;
+  std::deque<std::pair<FilePath, BackupFileCheck>> checks_;  ///< They precede the deletions.
+  std::vector<FilePath> expired_;
+  std::set<std::string> damaged_;
+};
+
+}  // namespace parley

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/control/backup/series_folder.h"
+
+#include <fmt/core.h>
+
+#include <algorithm>
+#include <charconv>
+
+namespace parley {
+namespace {
+
+constexpr std::string_view end_marker_prefix = "newest.";
+constexpr std::string_view unfinished_ending = ".tmp";
+constexpr std::size_t archive_digest_size = 8;
+
+/// Consumes a number and the character after it.
+std::uint64_t take_number(std::string_view& text, int base = 10) {
+  std::uint64_t number = 0;
+  const char* const end = std::from_chars(text.data(), text.data() + text.size(), number, base).ptr;
+  text.remove_prefix(std::min(text.size(), static_cast<std::size_t>(end - text.data()) + 1));
+  return number;
+}
+
+void add_end_marker(SeriesFolder& folder, const FilePath& file) {
+  const std::string name = file.filename();
+  std::string_view rest = std::string_view{name}.substr(end_marker_prefix.size());
+  const EndMarker marker{
+      take_number(rest), {take_number(rest), take_number(rest)}, take_number(rest)};
+  if (marker.path_in(folder.path) != file) return;
+  // A copy of the directory may have collected several.
+  if (!folder.marker || folder.marker->tail < marker.tail) folder.marker = marker;
+}
+
+void add_numbered_file(SeriesFolder& folder, const FilePath& file) {
+  const std::string name = file.filename();
+  std::string_view rest = name;
+  const std::uint64_t number = take_number(rest);
+  if (number == 0 || !name.starts_with(fmt::format("{:010}.", number))) return;
+  const bool is_finished = !rest.ends_with(unfinished_ending);
+  if (!is_finished) rest.remove_suffix(unfinished_ending.size());
+  const bool is_archive =
+      rest.size() > 2 * archive_digest_size && rest.substr(2 * archive_digest_size) == ".tar";
+  if (!is_archive && rest != "base" && rest != "tail") return;
+  if (!is_finished) {
+    folder.unfinished.push_back(file);
+  } else if (is_archive) {
+    folder.archives[number] = file;
+  } else {
+    (rest == "base" ? folder.bases : folder.tails).insert(number);
+  }
+}
+
+}  // namespace
+
+std::string series_folder_name(std::uint64_t time_ms, std::uint64_t random, std::uint64_t writer) {
+  std::string name = backup_time_text(time_ms);
+  std::erase_if(name, [](char each) { return each == '-' || each == ':'; });
+  return fmt::format("{}-{:08x}-{:016x}", name, random >> 32, writer);
+}
+
+std::uint64_t writer_of_series(const FilePath& folder) {
+  const std::string name = folder.filename();
+  std::string_view last = std::string_view{name}.substr(name.rfind('-') + 1);
+  const std::uint64_t writer = take_number(last, 16);
+  return name.ends_with(fmt::format("-{:016x}", writer)) ? writer : 0;
+}
+
+FilePath archive_path(const FilePath& series, std::uint64_t number, ByteView content) {
+  const std::unique_ptr<FileChecksum> hash = series.system().make_checksum();
+  hash->add(content);
+  const Digest digest = hash->finish();
+  return series / fmt::format("{:010}.{}.tar", number,
+                              to_hex(ByteView{digest.bytes}.first(archive_digest_size)));
+}
+
+Status check_archive(const FilePath& file) {
+  const Result<FileInput> input = file.system().open(file.string());
+  const Result<Bytes> content = input ? input->read(0, input->size) : input.error();
+  if (!content)
+    return Error{ErrorCode::Io, file.string() + ": cannot be read: " + content.error().message};
+  const std::string name = file.filename();
+  std::string_view rest = name;
+  if (archive_path(file.parent_path(), take_number(rest), *content) == file) return {};
+  return Error{ErrorCode::BadSource,
+               file.string() + ": its checksum is wrong, so it is damaged or truncated"};
+}
+
+FilePath EndMarker::path_in(const FilePath& series) const {
+  return series / fmt::format("{}{}.{}.{}.{}{}", end_marker_prefix, tail, position.entries,
+                              position.methods, to_ms, unfinished_ending);
+}
+
+Result<SeriesFolder> SeriesFolder::list(const FilePath& path) {
+  const Result<std::vector<FilePath>> entries = path.entries();
+  if (!entries) return Error{ErrorCode::Io, path.string() + ": " + entries.error().message};
+  SeriesFolder folder{path};
+  for (const FilePath& file : *entries) {
+    if (file.filename().starts_with(end_marker_prefix)) {
+      add_end_marker(folder, file);
+    } else {
+      add_numbered_file(folder, file);
+    }
+  }
+  return folder;
+}
+
+std::vector<FilePath> SeriesFolder::files() const {
+  std::vector<FilePath> all;
+  for (const std::uint64_t number : bases) all.push_back(backup_file_path(path, true, number));
+  for (const std::uint64_t number : tails) all.push_back(backup_file_path(path, false, number));
+  std::ranges::sort(all, {}, &FilePath::string);
+  return all;
+}
+
+}  // namespace parley

@@ -1,0 +1,34 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Reads an object's folder of a backup for the commands, and relates it to this machine's nodes.
+#pragma once
+
+#include "apps/control/backup/backup_clusters.h"
+#include "apps/parley/objects/backup_commands.h"
+
+namespace parley {
+
+class BackupSelection {
+ public:
+  /// Fails if neither argument names a directory. Both outlive the result.
+  static Result<BackupSelection> open(const BackupRequest& request, const Deployment& deployment);
+
+  FilePath folder_of(const std::string& object) const { return root_ / object; }
+  /// There is at least one, as in group_by_cluster.
+  std::vector<BackupCluster> read_clusters(const std::string& object) const;
+  ClusterQuestion question() const;
+  /// The cluster's series that `--node` allows.
+  std::vector<BackupSeries> series_of(const BackupCluster& cluster) const;
+
+ private:
+  BackupSelection(const BackupRequest& request, const Deployment& deployment, FilePath root)
+      : request_(&request), deployment_(&deployment), root_(std::move(root)) {}
+
+  const BackupRequest* request_;
+  const Deployment* deployment_;
+  FilePath root_;
+};
+
+std::vector<std::string> problems_of_series(std::span<const BackupSeries> all);
+
+}  // namespace parley
