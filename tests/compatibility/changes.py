@@ -423,6 +423,18 @@ class ChangeTest(unittest.TestCase):
         hosts.restart(1, wipes=True)
         wait_until("r1 founds nothing", lambda: "its keys were added" in hosts.log(1))
 
+    def test_a_recorded_directory_of_format_12_keeps_its_settings(self) -> None:
+        """The recording has r0 and r1 after an apply of a limit that the files here lack."""
+        hosts = self.hosts
+        shutil.unpack_archive(ROOT / "tests/fixtures/format_12/kv_revision.tar.xz", hosts.folder)
+        hosts.members = [0, 1]
+        hosts.write()
+        hosts.start(0, 1)
+        hosts.expect(1, "GET first", "1")
+        self.assertEqual(hosts.setting(1, "maxclients"), "77")
+        history = json.loads(hosts.parley(1, "config history", "--json"))
+        self.assertEqual([each["revision"] for each in history], [0, 1])
+
     def test_a_directory_of_the_previous_cluster_harms_nobody(self) -> None:
         hosts = self.hosts
         hosts.begin()

@@ -77,7 +77,7 @@ eventually test -s ../other
 if "$parley" apply 2>../refusal; then exit 1; fi
 grep 'cannot listen on 192.0.2.1:6379' ../refusal
 replies 127.0.0.1 alice GET lock
-kill $other && wait $other || true
+if kill $other; then wait $other || true; fi
 
 "$parley" apply --timeout 60s
 printf 'PING\r\n' >&3 && read -r pong <&3 && [[ $pong == +PONG* ]]

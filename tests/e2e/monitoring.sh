@@ -43,7 +43,7 @@ check_files() {
 # was done.
 gather() {
   local config=$1 endpoint=http://$2 prepare=$3 tenths
-  "$parley" run "$scratch/configs/$config.toml" >"$scratch/log" 2>&1 &
+  "$parley" run "$scratch/configs/$config.toml" "${@:4}" >"$scratch/log" 2>&1 &
   node=$!
   for ((tenths = 0; tenths < 1200; ++tenths)); do
     if curl -fs -o /dev/null "$endpoint/readyz"; then break; fi
@@ -105,6 +105,7 @@ tls=$scratch/var/kv/keys/r1/tls
 sed -i -e "/^\[resp\]/a tls_certificate_file = \"$tls/certificate.pem\"" \
   -e "/^\[resp\]/a tls_key_file = \"$tls/key.pem\"" "$scratch/configs/kv.toml"
 gather kv 127.0.0.1:9411 true
+gather kv 127.0.0.1:9411 true --follow
 gather reliable_broadcast 127.0.0.1:9471 true
 gather coordinated_phases 127.0.0.1:9491 true
 check_names

@@ -47,7 +47,7 @@ void RetainedSeries::find_anchor(std::uint64_t cutoff_ms, const std::set<std::st
   }
 }
 
-std::optional<BackupHead> first_readable_head(auto begin, auto end) {
+std::optional<BackupHead> first_readable_head(auto begin, const auto& end) {
   for (; begin != end; ++begin) {
     if (Result<BackupHead> head = read_backup_head(*begin)) return std::move(*head);
   }

@@ -106,6 +106,7 @@ Result<SeriesFolder> SeriesFolder::list(const FilePath& path) {
 
 std::vector<FilePath> SeriesFolder::files() const {
   std::vector<FilePath> all;
+  all.reserve(bases.size() + tails.size());
   for (const std::uint64_t number : bases) all.push_back(backup_file_path(path, true, number));
   for (const std::uint64_t number : tails) all.push_back(backup_file_path(path, false, number));
   std::ranges::sort(all, {}, &FilePath::string);

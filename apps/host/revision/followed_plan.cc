@@ -127,7 +127,7 @@ ChangePlanner planner_for(std::shared_ptr<const FollowedFile> file, RevisionSour
     };
     Result<ChangePlan> plan = plan_files(file->files, file->deletes);
     // This plan only shows what would be lost, and is never submitted.
-    const Result<ChangePlan> unrestrained =
+    Result<ChangePlan> unrestrained =
         plan || plan.error().code == ErrorCode::Unavailable
             ? plan
             : plan_files(file->files, deletable_names(*file, current));

@@ -111,7 +111,7 @@ NodeSettings OwnFile::following(NodeSettings record, const revision::Revision& r
 
 NodeSettings OwnFile::first_record(const revision::Revision* revision,
                                    const std::vector<std::string>& nodes) const {
-  const NodeSettings of_file = NodeSettings::of_file(settings({}, revision));
+  NodeSettings of_file = NodeSettings::of_file(settings({}, revision));
   if (revision == nullptr) return of_file;
   NodeSettings record = following(of_file, *revision);
   for (const auto& [key, value] : of_file.file) {

@@ -6,6 +6,21 @@
 #include "apps/service/resp_settings.h"
 
 namespace parley {
+namespace {
+
+/// The settings that a node takes from a file that does not fit its own, in the order of attempts.
+enum class Yielded : std::uint8_t { Nothing, References, Rules, AddedRedisPorts };
+
+bool is_yielded(Yielded attempt, const std::string& key, const revision::SettingValues& applied) {
+  const revision::SettingScope scope = revision::scope_of_setting(key);
+  if (attempt == Yielded::References) return scope == revision::SettingScope::Reference;
+  if (attempt == Yielded::Rules) return scope == revision::SettingScope::Rule;
+  // A node may get its port in the change that ends its time as a Byzantine replica.
+  return attempt == Yielded::AddedRedisPorts && key.starts_with("principals.") &&
+         key.ends_with(".resp") && !applied.contains(key);
+}
+
+}  // namespace
 
 revision::Contents RevisionReader::contents_of(const Deployment& deployment,
                                                const Catalogue& catalogue) const {
@@ -16,7 +31,6 @@ revision::Contents RevisionReader::contents_of(const Deployment& deployment,
 
 Result<OpenedDeployment> RevisionReader::open(const revision::DocumentFiles& files,
                                               OpenOptions options) const {
-  using revision::SettingScope;
   const TomlValue document = revision::tree_of_file(files.text);
   const revision::SettingValues applied = revision::settings_of(document);
   revision::SettingValues values = settings_;
@@ -26,15 +40,15 @@ Result<OpenedDeployment> RevisionReader::open(const revision::DocumentFiles& fil
   options.read_source = files.player(file_.path());
   options.check_secrets = !values.contains(revision::password_setting);
   // A node's own values may not fit the nodes and instances of a file that it has not been given.
-  for (const auto yielding : {std::optional<SettingScope>{}, std::optional{SettingScope::Reference},
-                              std::optional{SettingScope::Rule}}) {
+  for (const Yielded attempt :
+       {Yielded::Nothing, Yielded::References, Yielded::Rules, Yielded::AddedRedisPorts}) {
     const revision::SettingValues tried = values;
     for (const std::string& key : revision::differing_settings(tried, applied)) {
-      if (revision::scope_of_setting(key) == yielding) revision::copy_setting(values, applied, key);
+      if (is_yielded(attempt, key, applied)) revision::copy_setting(values, applied, key);
     }
     if (!values.contains("backup.directory"))
       std::erase_if(values, [](const auto& each) { return each.first.starts_with("backup."); });
-    if (yielding && values == tried) continue;
+    if (attempt != Yielded::Nothing && values == tried) continue;
     const TomlValue tree = revision::with_settings(document, values);
     problems.clear();
     options.tree = &tree;

@@ -230,6 +230,7 @@ void StepFaults::poll() {
   abandoned_.reset();
 }
 
+// NOLINTNEXTLINE(readability-make-member-function-const): it must have the type of an Action.
 void StepFaults::cancel_change(const Moment& moment) {
   if (run_.world.alive(moment.node))
     run_.nodes.control(moment.node).revisions()->reconciler().cancel([](const Status&) {});

@@ -126,8 +126,9 @@ CheckTally check_restores(const RunContext& run, MarkerWrites& markers, Prng& pr
       if (fault.empty()) continue;
       const std::string wanted =
           time_ms ? "the state at " + backup_time_text(*time_ms) : "the latest state";
-      run.violate(
-          Violation{tally.name, object.name + ": expected " + wanted + ", found that " + fault});
+      std::string message = object.name + ": expected ";
+      message.append(wanted).append(", found that ").append(fault);
+      run.violate(Violation{tally.name, message});
     }
   }
   return tally;

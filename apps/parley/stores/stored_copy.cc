@@ -26,7 +26,7 @@ FormerLogs former_logs(const Tables& tables, const std::filesystem::path& node) 
   for (const auto& [key, log] : record.objects) {
     const InstanceId id{log.instance};
     if (std::ranges::count(tables.deployment.deleted, id) > 0 && record.stores.contains(log.store))
-      logs[id] = {std::string{base_name(key)}, log};
+      logs.insert_or_assign(id, std::pair{std::string{base_name(key)}, log});
   }
   return logs;
 }

@@ -63,8 +63,8 @@ class GrowthTest : public testing::TestWithParam<std::string> {
     })) << last.output;
   }
   void add_standbys() {
-    cluster.place("r4");
-    cluster.place("r5");
+    cluster.place_on_own_address("r4");
+    cluster.place_on_own_address("r5");
     cluster.edit({{"members = .*", "members = \"replicas\"\nstandby = [\"r4\", \"r5\"]"}});
   }
   void start(const Names& nodes) {
@@ -207,7 +207,7 @@ TEST_F(GrowthTest, AReloadThatReordersPrincipalsOrNeedsATakenPortIsRefused) {
   swap_names();
   const std::string old_port = cluster.resp("r1");
   const std::string old_metrics = cluster.metrics("r1");
-  cluster.place("r1");
+  cluster.place_on_own_address("r1");
   const int other = occupy(cluster.resp("r1"));
   expect_refusal("r1: resp: cannot listen on " + cluster.resp("r1"));
   ::close(other);
@@ -225,7 +225,7 @@ TEST_P(MovedNodeTest, AnEmptyNodeAtANewAddressReplacesALostOne) {
   ASSERT_TRUE(load.goes_on());
   cluster.kill_hard("r3");
   std::filesystem::remove_all(cluster.host_of("r3"));
-  cluster.place("r3");
+  cluster.place_on_own_address("r3");
   ASSERT_NO_FATAL_FAILURE(reload({"r1", "r2"}));
   start({"r3"});
   cluster.kill_hard("r1");
@@ -237,7 +237,7 @@ TEST_P(MovedNodeTest, AnEmptyNodeAtANewAddressReplacesALostOne) {
 
 TEST_P(MovedNodeTest, ARunningNodeMovesToNewAddresses) {
   const std::string old_metrics = cluster.metrics("r3");
-  cluster.place("r3");
+  cluster.place_on_own_address("r3");
   ASSERT_NO_FATAL_FAILURE(reload({"r3", "r1", "r2"}));
   EXPECT_EQ(http(old_metrics, "GET", "/healthz").status, 0);
   // Every write now needs the links of r3.

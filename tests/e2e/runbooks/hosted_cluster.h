@@ -19,8 +19,8 @@ class HostedCluster : public ShippedCluster {
   std::string file_at(const std::string& node) const { return host_of(node) / "parley.toml"; }
 
   /// Gives the node new ports in the operator's file, or adds it there.
-  void place(const std::string& node) {
-    ShippedCluster::place(node);
+  void place_on_own_address(const std::string& node) {
+    place(node);
     spread_addresses();
   }
   /// Copies the operator's file, and each node's own keys, to the hosts.
@@ -63,7 +63,8 @@ class HostedCluster : public ShippedCluster {
       const std::string host = "127.0.0." + node.substr(1) + ':';
       for (std::string* address : {&metrics, &resp_.at(node)})
         *address = host + address->substr(address->find(':') + 1);
-      const std::string script = "/^" + node + " = /s/127.0.0.1:/" + host + "/g";
+      std::string script = "/^" + node;
+      script.append(" = /s/127.0.0.1:/").append(host).append("/g");
       ASSERT_EQ(run_shell("sed -i \"" + script + "\" " + file()).status, 0);
     }
   }

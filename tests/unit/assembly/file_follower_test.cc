@@ -14,7 +14,7 @@ constexpr std::uint64_t own_file = 'a';
 Survey survey_of(std::string_view nodes) {
   Survey survey;
   for (PrincipalId node{0}; node.value < nodes.size(); ++node.value) {
-    const auto letter = static_cast<std::uint64_t>(nodes[node.value]);
+    const std::uint64_t letter = static_cast<unsigned char>(nodes[node.value]);
     survey.voters.insert(node);
     if (letter == '-') continue;
     survey.live.insert(node);
