@@ -5,9 +5,9 @@
 # creates the cluster in a temporary directory, changes to that directory and starts a client that
 # writes continuously. The cluster is stopped and deleted when the shell exits.
 #
-# The folder `cluster` is the one that `parley init` writes, with all keys. Each node has a folder of
-# its own name, which stands for /etc/parley and /var/lib/parley on its host. Node rN has the address
-# 127.0.0.N, and the ports 770N (links), 970N (HTTP) and 670N (Redis).
+# The folder `cluster` is the one that `parley init` writes, with all keys. Each node has a folder
+# of its own name, which stands for /etc/parley and /var/lib/parley on its host. Node rN has the
+# address 127.0.0.N, and the ports 770N (links), 970N (HTTP) and 670N (Redis).
 
 practice_dir=$(mktemp -d)
 cd "$practice_dir" || return

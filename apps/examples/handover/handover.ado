@@ -304,8 +304,9 @@ DApp Change(g: Instance*, registry: Registry) REFINES Counters {
     if (NOT cancelled) { g[to].open()+; }
   }
 
-  INVARIANT NoOwnerDeleted == FORALL to IN KEYS(registry.authorized) :
-    registry.authorized[to] OR NOT (1 IN KEYS(g[0].gone) AND g[0].gone[1] == to);
+  INVARIANT NoOwnerDeleted ==
+    FORALL to IN KEYS(registry.authorized) :
+      registry.authorized[to] OR NOT (1 IN KEYS(g[0].gone) AND g[0].gone[1] == to);
   SOMETIMES HandedOver == g[LEN(g) - 1].opened AND g[LEN(g) - 1].state.y > 0;
 }
 

@@ -31,20 +31,17 @@ class OwnBackendTest : public KvCluster {
   }
 };
 
-TEST_F(OwnBackendTest, TheSourceOf010KeepsItsDirectoryAndTheNewSourceRefusesIt) {
+TEST_F(OwnBackendTest, TheSourceOf010KeepsRunningIfTheNewSourceCannotReadItsLog) {
   use_source(of_0_1_0);
   ASSERT_NO_FATAL_FAILURE(start_cluster());
   ASSERT_TRUE(eventually([&] { return cli("r1", "SET key kept").output == "OK\n"; }));
   for (const std::string& node : names) kill_hard(node);
 
   use_source(present);
-  const Finished refused = run_parley("run " + file() + " --node r1");
-  EXPECT_EQ(refused.status, 78);
-  EXPECT_THAT(refused.output, ::testing::HasSubstr("the constants that wrote a log can read it"));
-
-  use_source(of_0_1_0);
   for (const std::string& node : names) start(node);
   EXPECT_TRUE(eventually([&] { return cli("r2", "GET key").output == "kept\n"; }));
+  EXPECT_THAT(run_shell("cat " + (directory_ / "r2.log").string()).output,
+              ::testing::HasSubstr("starting with the nodes and instances of the last start"));
 }
 
 TEST_F(OwnBackendTest, TheSourceOf020IsReplacedNodeByNode) {

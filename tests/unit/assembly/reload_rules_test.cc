@@ -50,11 +50,12 @@ TEST_F(ReloadRulesTest, RulesKeysLimitsAndTheLogMayChange) {
 }
 
 TEST_F(ReloadRulesTest, EveryChangeThatNeedsARestartIsNamed) {
-  now_.data_dir = "elsewhere";
   now_.principals[0].address = "127.0.0.1:1";
+  EXPECT_EQ(refusal(), "");  // A node moves its listeners while it runs.
+  now_.data_dir = "elsewhere";
   now_.objects[0].backend.config = variant(1).config;
   std::swap(now_.objects[0].membership.order[0], now_.objects[0].membership.order[1]);
-  for (const char* name : {"data_dir", "r1: address", "thing: backend", "thing: members"}) {
+  for (const char* name : {"data_dir", "thing: backend", "thing: members"}) {
     EXPECT_THAT(refusal(), HasSubstr(name));
   }
 }

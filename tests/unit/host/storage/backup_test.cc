@@ -337,7 +337,7 @@ TEST_F(BackupTest, TheLogAndNotTheClockDecidesWhatIsLatest) {
 }
 
 TEST_F(BackupTest, ALogInMemoryIsOrderedByTime) {
-  origin_ = {.deployment = "test", .identity = {.writer = 1}};
+  origin_ = {.deployment = "test", .identity = {.writer = 1}, .instance = InstanceId{1}};
   write_series(20'000, 'a');
   position_ = 0;
   write_series(30'000, 'b');
