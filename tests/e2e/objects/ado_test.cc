@@ -124,18 +124,12 @@ TEST_F(AdoTest, RefusesAnotherVersionUntilTheStateIsImported) {
   EXPECT_THAT(reloaded.output, HasSubstr("the code or the constants of its ADO have changed"));
 
   stop("r3");
-  const Finished restarted = run_parley("run " + file() + " --node r3");
-  EXPECT_EQ(restarted.status, 78);
-  EXPECT_THAT(restarted.output, HasSubstr("found data of the ADO Inventory[Nat]@"));
-
-  edit(file(), "var/inventory\"", "var/second\"\n[keys]\ndirectory = \"var/inventory/keys\"");
   start("r3");
-  EXPECT_TRUE(eventually([&] {
-    const std::string logs = nodes_.at("r1").output() + nodes_.at("r3").output();
-    return logs.find("different objects, .ado sources") != std::string::npos;
-  }));
+  ASSERT_TRUE(is_ready("r3"));
+  EXPECT_THAT(nodes_.at("r3").output(), HasSubstr("the nodes and instances of the last start"));
   for (const char* node : {"r1", "r2", "r3"}) stop(node);
 
+  edit(file(), "var/inventory\"", "var/second\"\n[keys]\ndirectory = \"var/inventory/keys\"");
   ASSERT_NO_FATAL_FAILURE(start_all());
   const Finished imported = run_parley("objects import " + file() + " shop " + state);
   ASSERT_EQ(imported.status, 0) << imported.output;

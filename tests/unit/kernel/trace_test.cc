@@ -93,7 +93,7 @@ TEST(TraceTest, ADamagedHeaderIsAnError) {
   const Bytes whole = file_of(0);
   for (std::size_t at = 0; at < whole.size(); ++at) {
     Bytes bytes = whole;
-    bytes[at] ^= 1;
+    bytes[at] ^= 0x80;  // A lower bit could turn the version into another supported one.
     EXPECT_FALSE(TraceReader::open(bytes)) << at;
     EXPECT_FALSE(TraceReader::open(ByteView{whole}.first(at))) << at;
   }
