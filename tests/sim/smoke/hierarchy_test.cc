@@ -10,7 +10,8 @@
 namespace parley {
 namespace {
 
-CampaignReport hurt(const std::string& file, std::uint64_t seeds) {
+/// `resetting_seed` is one of the few in which a node resets after its root was lost.
+CampaignReport hurt(const std::string& file, std::uint64_t seeds, std::uint64_t resetting_seed) {
   const SimulatedDeployment lab{file};
   if (lab.simulator == nullptr) return {};
   CampaignReport report =
@@ -19,17 +20,22 @@ CampaignReport hurt(const std::string& file, std::uint64_t seeds) {
   for (const RunReport& run : report.violations) {
     ADD_FAILURE() << run.seed << ": " << run.violation->invariant << ": " << run.violation->message;
   }
-  for (const char* note : {"properties_suspected", "properties_removed", "properties_silent",
-                           "properties_promoted", "properties_anew"}) {
+  for (const char* note :
+       {"properties_suspected", "properties_removed", "properties_silent", "properties_promoted"}) {
     EXPECT_TRUE(report.notes.contains(note)) << note;
   }
+  const CampaignReport reset =
+      run_campaign(*lab.simulator, hierarchy_plan(),
+                   {.first_seed = resetting_seed, .seeds = 1, .jobs = 1}, [](const auto&) {});
+  EXPECT_TRUE(reset.violations.empty());
+  EXPECT_TRUE(reset.notes.contains("properties_anew"));
   return report;
 }
 
 // Goal: no two maps have one number, nobody goes on by an old map for longer than its lease, all
 // are there in the end (apps/lab/world/hierarchy_watch.h), and the store serves all the while.
 TEST(HierarchySimulationTest, MapsHoldWhoeverIsHurt) {
-  const CampaignReport report = hurt("hierarchy.toml", 120);  // Fewer seeds miss a required note.
+  const CampaignReport report = hurt("hierarchy.toml", 120, 281);
   EXPECT_EQ(report.callers_done, report.callers);
   EXPECT_GT(report.callers, 0u);
   EXPECT_TRUE(report.notes.contains("chain_took_over"));
@@ -37,7 +43,7 @@ TEST(HierarchySimulationTest, MapsHoldWhoeverIsHurt) {
 
 // Goal: the same where each domain has an Oracle, and one is above these.
 TEST(HierarchySimulationTest, MapsOfDomainsHoldWhoeverIsHurt) {
-  EXPECT_EQ(hurt("domains.toml", 30).runs, 30u);
+  EXPECT_EQ(hurt("domains.toml", 30, 328).runs, 30u);
 }
 
 TEST(HierarchySimulationTest, WhatWasTakenForAViolationOnceIsNone) {
