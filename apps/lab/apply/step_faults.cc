@@ -207,7 +207,7 @@ void StepFaults::break_instance(const Moment& moment) {
   operator_.give_up(prng_.below(2) == 0);
 }
 
-/// A restart mends the instance, but only after the registry has decided without it.
+/// A restart repairs the instance, but only after the registry has decided without it.
 void StepFaults::mend_instance() {
   const revision::Revision& latest = run_.latest;
   if (latest.withholds_release() && latest.step()->instance == broken_->second) return;

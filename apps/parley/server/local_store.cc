@@ -204,7 +204,7 @@ Status check_no_unlisted_data(const std::filesystem::path& file, const Deploymen
   std::filesystem::directory_iterator entry{deployment.data_dir, error};
   for (; !error && entry != std::filesystem::end(entry); entry.increment(error)) {
     const std::string name = entry->path().filename();
-    // A name with a dot is no node's, so somebody has set that directory aside.
+    // A name with a dot is no node's, so an operator has renamed that directory.
     if (!valid_name(name) || !has_data_here(deployment, name)) continue;
     return Error{ErrorCode::Configuration,
                  fmt::format("{0} holds the data of node {1}, which {2} does not list, so this "
