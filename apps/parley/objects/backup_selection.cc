@@ -18,6 +18,7 @@ Result<BackupSelection> BackupSelection::open(const BackupRequest& request,
 
 std::vector<BackupCluster> BackupSelection::read_clusters(const std::string& object) const {
   std::vector<BackupIdentity> own;
+  own.reserve(deployment_->principals.size());
   for (const auto& node : deployment_->principals)
     own.push_back(read_backup_identity(local_file(deployment_->data_dir) / node.name));
   return group_by_cluster(find_backup_series(folder_of(object)), own, deployment_->name);
