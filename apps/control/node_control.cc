@@ -95,6 +95,13 @@ Status NodeControl::start() {
   return {};
 }
 
+MemberChanger::Permit NodeControl::member_permit() {
+  return [this](InstanceId object, const PrincipalSet& members, MemberChanger::Permitted done) {
+    if (revisions_ == nullptr) return done(true);
+    revisions_->permit_member_change(object, members, std::move(done));
+  };
+}
+
 Status NodeControl::prepare(const Reload& next) {
   is_reloading_ = true;
   const Result<bool> has_new_code = codes_->follow_tables(next);

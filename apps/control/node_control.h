@@ -59,6 +59,9 @@ class NodeControl final : public PeerFilter {
   /// The detail of the first condition; empty if the node is ready.
   std::string unready_because(std::optional<InstanceId> only = std::nullopt);
 
+  /// For a MemberChanger that takes an operator's commands.
+  MemberChanger::Permit member_permit();
+
   const NodeEnvironment& environment() const { return environment_; }
   NodeHealth& health() { return health_; }
   const RecoveryMonitor& recovery() const { return recovery_; }

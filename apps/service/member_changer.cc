@@ -149,10 +149,12 @@ bool has_changing_members(const Tables& tables, const InstanceRoute& instance) {
   return master_of(instance) != nullptr || changes_its_members(tables, instance);
 }
 
-MemberChanger::MemberChanger(ServiceDriver& driver, const Tables& tables, Progress progress)
+MemberChanger::MemberChanger(ServiceDriver& driver, const Tables& tables, Progress progress,
+                             Permit permit)
     : driver_(driver),
       tables_(tables),
       progress_(std::move(progress)),
+      permit_(std::move(permit)),
       timer_(driver.make_timer([this] { check_removals(); })) {}
 
 void MemberChanger::read(const InstanceRoute& instance, const Done& done) {
@@ -209,7 +211,7 @@ void MemberChanger::change_in_log(const InstanceRoute& instance, const MemberCha
   Result<Membership> after = members_after(tables_.deployment, instance, *now, change);
   if (!after) return done({MembersKind::Invalid, after.error().message});
   after->epoch = Epoch{now->epoch.value + 1};
-  when_quorum_remains(instance.id, *now, change, done, [this, &instance, now, next = *after, done] {
+  const Task submit = [this, &instance, now, next = *after, done] {
     if (driver_.membership(instance.id)->members != now->members)
       return done(lost_to_other_change());
     driver_.request(instance.id, port_reconfigure, encode_reconfiguration(next), members_time_max,
@@ -217,6 +219,21 @@ void MemberChanger::change_in_log(const InstanceRoute& instance, const MemberCha
                       if (is_ok_outcome(outcome)) return done({.members = next});
                       done({.kind = MembersKind::BackendRefused, .outcome = outcome});
                     });
+  };
+  when_permitted(instance.id, now->members, done,
+                 [this, id = instance.id, now, change, done, submit] {
+                   when_quorum_remains(id, *now, change, done, submit);
+                 });
+}
+
+void MemberChanger::when_permitted(InstanceId instance, const PrincipalSet& members,
+                                   const Done& done, Task proceed) {
+  if (!permit_) return proceed();
+  permit_(instance, members, [done, next = std::move(proceed)](bool is_permitted) {
+    if (is_permitted) return next();
+    done({MembersKind::Unavailable,
+          "too few of its members respond, or they are deciding on a `parley apply`; nothing was "
+          "changed"});
   });
 }
 

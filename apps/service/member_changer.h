@@ -60,8 +60,13 @@ class MemberChanger {
   using Progress = std::function<std::optional<std::uint64_t>(InstanceId instance, PrincipalId node,
                                                               Duration since)>;
 
-  /// The references outlive it.
-  MemberChanger(ServiceDriver& driver, const Tables& tables, Progress progress);
+  using Permitted = std::function<void(bool is_permitted)>;
+  /// Decides whether the current members of an object may be changed in its log.
+  using Permit =
+      std::function<void(InstanceId instance, const PrincipalSet& members, Permitted done)>;
+
+  /// The references outlive it. Without a `permit`, every change is permitted.
+  MemberChanger(ServiceDriver& driver, const Tables& tables, Progress progress, Permit permit = {});
 
   /// Precondition of both: the node hosts the instance.
   void read(const InstanceRoute& instance, const Done& done);
@@ -91,12 +96,15 @@ class MemberChanger {
   void ask_master(const InstanceRoute& instance, const ConfigurationCall& call, Decided decided);
   void when_quorum_remains(InstanceId instance, const Membership& now, const MemberChange& change,
                            const Done& done, Task proceed);
+  void when_permitted(InstanceId instance, const PrincipalSet& members, const Done& done,
+                      Task proceed);
   void check_removals();
   bool settle(const Removal& removal) const;
 
   ServiceDriver& driver_;
   const Tables& tables_;
   Progress progress_;
+  Permit permit_;
   std::vector<Removal> removals_;
   std::unique_ptr<ServiceDriver::Timer> timer_;
 };

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/revision/electorate.h"
 
+#include "core/base/codec.h"
+#include "core/base/digest.h"
 #include "core/kernel/wires.h"
 
 namespace parley::revision {
@@ -16,9 +18,9 @@ PrincipalSet at_most_seven(const PrincipalSet& nodes) {
 }
 
 /// A reload may add instances, but gives them higher numbers.
-const ObjectEntry* founding_object(const Deployment& deployment) {
-  const auto rank = [](const ObjectEntry& object) {
-    return std::pair{!object.is_byzantine(), object.instance};
+const ObjectEntry* founding_object(const Deployment& deployment, bool prefers_byzantine = true) {
+  const auto rank = [&](const ObjectEntry& object) {
+    return std::pair{prefers_byzantine && !object.is_byzantine(), object.instance};
   };
   const ObjectEntry* first = nullptr;
   for (const ObjectEntry& object : deployment.objects) {
@@ -67,6 +69,20 @@ PrincipalSet reported_members(const ObjectEntry& object, const ObjectReports& re
   return best;
 }
 
+Electorate first_voters(const Deployment& deployment, const ObjectReports& reports) {
+  const ObjectEntry* const object = founding_object(deployment);
+  if (object == nullptr) return electorate_of(deployment, founding_hosts(deployment));
+  if (object->is_byzantine()) return electorate_of(deployment, at_most_seven(object->clients));
+  Electorate electorate = electorate_of(deployment, reported_members(*object, reports));
+  for (const auto& [node, objects] : reports) electorate.dissenting.insert(node);
+  electorate.dissenting -= nodes_reporting(reports, object->instance, electorate.voters);
+  return electorate;
+}
+
+bool has_majority(const PrincipalSet& members, const PrincipalSet& nodes) {
+  return (members & nodes).size() >= majority(members.size());
+}
+
 }  // namespace
 
 PrincipalSet present_nodes(const Deployment& deployment) {
@@ -108,13 +124,33 @@ Electorate electorate_of(const Deployment& deployment, const PrincipalSet& voter
 }
 
 Electorate first_electorate(const Deployment& deployment, const ObjectReports& reports) {
-  const ObjectEntry* const object = founding_object(deployment);
-  if (object == nullptr) return electorate_of(deployment, founding_hosts(deployment));
-  if (object->is_byzantine()) return electorate_of(deployment, at_most_seven(object->clients));
-  Electorate electorate = electorate_of(deployment, reported_members(*object, reports));
-  for (const auto& [node, objects] : reports) electorate.dissenting.insert(node);
-  electorate.dissenting -= nodes_reporting(reports, object->instance, electorate.voters);
+  Electorate electorate = first_voters(deployment, reports);
+  Bytes basis;
+  Writer out{basis};
+  out.varint(founding_instance(deployment).value);
+  electorate.voters.for_each([&](PrincipalId voter) { out.varint(voter.value); });
+  electorate.basis = electorate.own_basis = fingerprint(basis) | 1U;
   return electorate;
+}
+
+InstanceId founding_instance(const Deployment& deployment) {
+  const ObjectEntry* const object = founding_object(deployment);
+  return object == nullptr ? InstanceId{} : object->instance;
+}
+
+bool may_change_members(InstanceId object, const PrincipalSet& members,
+                        const FirstDecision& known) {
+  const PrincipalSet level = nodes_reporting(known.reports, object, members);
+  return has_majority(members, level & known.undecided) ||
+         has_majority(members, level & known.decided);
+}
+
+bool may_replace_voters(const Deployment& deployment, const FirstDecision& known) {
+  const ObjectEntry* const earliest = founding_object(deployment, false);
+  if (earliest == founding_object(deployment)) return true;
+  const PrincipalSet members = reported_members(*earliest, known.reports);
+  const PrincipalSet level = nodes_reporting(known.reports, earliest->instance, members);
+  return has_majority(members, (level & known.undecided) - known.outdated);
 }
 
 }  // namespace parley::revision

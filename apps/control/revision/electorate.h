@@ -16,6 +16,10 @@ struct Electorate {
   PrincipalSet live{};
   PrincipalSet abstaining{};  ///< No ballot waits for them.
   PrincipalSet dissenting{};  ///< They know other voters, so their answers do not count either.
+  // Before the first decision, these digests identify the voters and the object that names them.
+  // A node votes only in a ballot whose basis is its own. Afterwards both are 0.
+  std::uint64_t basis = 0;      ///< From the reports of all nodes.
+  std::uint64_t own_basis = 0;  ///< From this node's log alone.
 };
 
 PrincipalSet present_nodes(const Deployment& deployment);
@@ -39,5 +43,23 @@ using ObjectReports = std::map<PrincipalId, std::map<InstanceId, ObjectFacts>>;
 /// these members last. Such a majority intersects one of the next membership, and cannot exist once
 /// that is committed, which every later membership requires.
 Electorate first_electorate(const Deployment& deployment, const ObjectReports& reports);
+/// The object that names those voters; 0 if there is none.
+InstanceId founding_instance(const Deployment& deployment);
+
+/// What the nodes that were heard recently know of a first revision.
+struct FirstDecision {
+  ObjectReports reports{};
+  PrincipalSet undecided{};  ///< They have neither accepted nor proposed one.
+  PrincipalSet decided{};
+  PrincipalSet outdated{};  ///< They take the voters from another object.
+};
+
+/// Whether a command that bypasses the registry may change these members. A first revision that
+/// earlier members have chosen must not be lost with them, so a majority must have logged exactly
+/// these members, and must either know the decision or have accepted nothing.
+bool may_change_members(InstanceId object, const PrincipalSet& members, const FirstDecision& known);
+/// Whether the gateways may propose a first revision. A reload may have added their object, so the
+/// members that voted until then must have accepted nothing, and must know that they vote no more.
+bool may_replace_voters(const Deployment& deployment, const FirstDecision& known);
 
 }  // namespace parley::revision

@@ -21,7 +21,8 @@ auto fields_of(MaybeConst<LocalFacts> auto& l) {
   return std::tie(l.own_settings, l.awaiting_restart, l.followed_file);
 }
 auto fields_of(MaybeConst<Standing> auto& s) {
-  return std::tie(s.identity, s.histories, s.abstains, s.has_proposal, s.local);
+  return std::tie(s.identity, s.histories, s.abstains, s.has_proposal, s.local,
+                  s.founding_instance);
 }
 auto fields_of(MaybeConst<PeerReport> auto& r) {
   return std::tie(r.version, r.digest, r.has_adopted, r.outcome, r.detail, r.memory_free_bytes,

@@ -29,7 +29,9 @@ struct RegistryMessage {
   Kind kind = Kind::Report;
   std::uint64_t version = 0;  ///< The latest that the sender knows to be decided.
   RegistryBallot ballot{};
-  RegistryBallot accepted{};  ///< Of the payload of a Promise.
+  /// Of the payload of a Promise. In a Prepare or Accept, its nonce is Electorate::basis, or 0 from
+  /// release 0.3.0.
+  RegistryBallot accepted{};
   Bytes payload{};
 };
 
@@ -55,6 +57,7 @@ struct Standing {
   bool abstains = false;      ///< See abstention.h.
   bool has_proposal = false;  ///< It has accepted or is proposing a next version.
   LocalFacts local{};
+  InstanceId founding_instance{};
 };
 
 struct PeerReport {

@@ -116,6 +116,20 @@ ObjectReports PeerTable::object_reports(const PrincipalSet& live) const {
   return reports;
 }
 
+FirstDecision PeerTable::first_decision(const PrincipalSet& live) const {
+  FirstDecision known{object_reports(live)};
+  const PrincipalSet doubtful =
+      with_standing(&Standing::has_proposal) | with_standing(&Standing::abstains);
+  known.undecided = (live & at_version(0)) - doubtful;
+  known.decided = live & beyond_version(0);
+  for (const auto& [node, heard] : heard_) {
+    const std::optional<Standing>& standing = heard.report.standing;
+    if (standing && standing->founding_instance != founding_instance(deployment_))
+      known.outdated.insert(node);
+  }
+  return known;
+}
+
 PeerTable::Verdict PeerTable::verdict_of_all(const Revision& revision,
                                              const PrincipalSet& nodes) const {
   PrincipalSet missing;

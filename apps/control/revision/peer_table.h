@@ -31,6 +31,7 @@ class PeerTable {
   /// Without the voters.
   Survey survey(const PrincipalSet& live) const;
   ObjectReports object_reports(const PrincipalSet& live) const;
+  FirstDecision first_decision(const PrincipalSet& live) const;
 
   struct Verdict {
     StepOutcome outcome = StepOutcome::Pending;

@@ -60,6 +60,8 @@ Electorate Reconciler::electorate() const {
   Electorate result = decided != nullptr
                           ? electorate_of(deployment(), decided->voters)
                           : first_electorate(deployment(), peers_.object_reports(heard()));
+  if (decided == nullptr)
+    result.own_basis = first_electorate(deployment(), {{self_, own_objects()}}).basis;
   result.live = live();
   result.abstaining = peers_.with_standing(&Standing::abstains);
   return result;
@@ -191,6 +193,17 @@ void Reconciler::review_abstention() {
                       voting.abstaining, !(deciding & others & heard()).empty()});
 }
 
+std::map<InstanceId, ObjectFacts> Reconciler::own_objects() const {
+  std::map<InstanceId, ObjectFacts> objects;
+  for (const ObjectEntry& object : deployment().objects) {
+    if (service_.driver().machine(object.instance) == nullptr) continue;
+    const SharedMembership membership = service_.driver().membership(object.instance);
+    objects[object.instance] = {membership->epoch.value, membership->members,
+                                service_.status(object.instance).memory_used.value_or(0)};
+  }
+  return objects;
+}
+
 PeerReport Reconciler::own_report() {
   PeerReport report{.version = stored_ == nullptr ? 0 : stored_->version, .digest = stored_digest_};
   const PeerTable::Verdict verdict = runner_.verdict(report.version);
@@ -198,18 +211,16 @@ PeerReport Reconciler::own_report() {
   report.outcome = verdict.outcome;
   report.detail = (report.has_adopted ? verdict.detail : adopt_failure_).substr(0, detail_size_max);
   report.memory_free_bytes = host_.memory_free_bytes();
-  for (const ObjectEntry& object : deployment().objects) {
-    if (service_.driver().machine(object.instance) == nullptr) continue;
-    const SharedMembership membership = service_.driver().membership(object.instance);
-    report.objects[object.instance] = {membership->epoch.value, membership->members,
-                                       service_.status(object.instance).memory_used.value_or(0)};
-  }
+  report.objects = own_objects();
   review_abstention();
   if (const IdentityGuard* const identity = host_.identity()) {
-    report.standing = {identity->own(), identity->histories(), abstention_.abstains(),
+    report.standing = {identity->own(),
+                       identity->histories(),
+                       abstention_.abstains(),
                        registry_.is_proposing() || !registry_.state().proposal.empty() ||
                            registry_.decided() != stored_,
-                       host_.local_facts()};
+                       host_.local_facts(),
+                       founding_instance(deployment())};
   }
   return report;
 }
@@ -384,6 +395,11 @@ void Reconciler::begin_submission(const Revision& next, const PrincipalSet& chec
     refusal = {ErrorCode::Unavailable, "this node is proposing another change; repeat the command"};
   } else if (next.version != (stored_ == nullptr ? 0 : stored_->version) + 1) {
     refusal = lost_to_another_version();
+  } else if (stored_ == nullptr &&
+             !may_replace_voters(deployment(), peers_.first_decision(heard()))) {
+    refusal = {ErrorCode::Unavailable,
+               "nothing was changed: the first apply needs a majority of the first object's "
+               "members to run the Byzantine object's file, and to be deciding on no other change"};
   } else if (next.safeguards && !next.safeguards->kept.empty() && !next.histories) {
     refusal = {ErrorCode::Unavailable, "a node has gone silent since the plan; repeat the command"};
   }

@@ -71,6 +71,7 @@ class Reconciler {
   ChangeProgress progress() const;
   /// From the latest reports, without asking. They are current only during a `watch`.
   Survey last_survey() const { return peers_.survey(heard()); }
+  const PeerTable& peers() const { return peers_; }
   /// Null before the first apply.
   const SharedRevision& revision() const { return stored_; }
   /// Whether the change in progress has added the instance, and still waits for nodes to start it.
@@ -105,6 +106,7 @@ class Reconciler {
   void on_stored(const SharedRevision& revision);
   void adopt();
   void review_abstention();
+  std::map<InstanceId, ObjectFacts> own_objects() const;
   PeerReport own_report();
   void send_report(PrincipalId to, RegistryMessage::Kind kind, PeerReport report);
   bool is_of_other_cluster(PrincipalId from, const RegistryMessage& message);

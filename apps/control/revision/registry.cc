@@ -15,19 +15,23 @@ Registry::Registry(RegistryState stored) : state_(std::move(stored)) {
 
 void Registry::propose(Bytes value, std::uint64_t nonce, const Electorate& electorate) {
   highest_round_ = std::max(highest_round_, state_.promised.round) + 1;
-  attempt_ = Attempt{{highest_round_, nonce}, std::move(value), electorate.voters};
+  attempt_ =
+      Attempt{{highest_round_, nonce}, std::move(value), electorate.voters, electorate.basis};
   retry(electorate);
 }
 
 bool Registry::has_quorum(const Electorate& electorate) const {
   const PrincipalSet counted = electorate.voters - electorate.dissenting;
   return (attempt_->answered & counted).size() >= majority(electorate.voters.size()) &&
-         attempt_->answered.includes((counted & electorate.live) - electorate.abstaining);
+         (attempt_->retries > patient_retries ||
+          attempt_->answered.includes((counted & electorate.live) - electorate.abstaining));
 }
 
 void Registry::retry(const Electorate& electorate) {
   if (!attempt_) return;
-  if (attempt_->voters != electorate.voters) return abandon();
+  if (attempt_->voters != electorate.voters || attempt_->basis != electorate.basis)
+    return abandon();
+  ++attempt_->retries;
   if (has_quorum(electorate)) {
     if (attempt_->is_prepared) {
       if (learn(attempt_->value)) electorate.live.for_each([&](PrincipalId node) { inform(node); });
@@ -36,7 +40,7 @@ void Registry::retry(const Electorate& electorate) {
     attempt_->is_prepared = true;
     attempt_->answered.clear();
   }
-  RegistryMessage request{MessageKind::Prepare, version(), attempt_->ballot};
+  RegistryMessage request{MessageKind::Prepare, version(), attempt_->ballot, {0, attempt_->basis}};
   if (attempt_->is_prepared) {
     request.kind = MessageKind::Accept;
     request.payload = attempt_->value;
@@ -53,7 +57,8 @@ void Registry::on_message(PrincipalId from, const RegistryMessage& message,
   }
   if (message.version != version() || !electorate.trusted.contains(from)) return;
   if (message.kind == MessageKind::Prepare || message.kind == MessageKind::Accept) {
-    on_request(from, message);
+    const std::uint64_t basis = message.accepted.nonce;
+    if (basis == 0 || basis == electorate.own_basis) on_request(from, message);
   } else if (message.kind == MessageKind::Promise || message.kind == MessageKind::Accepted) {
     on_answer(from, message, electorate);
   }

@@ -4,7 +4,7 @@
 // single-decree Paxos, and a node that lags skips to the latest. The registry is not an object,
 // because it must work before any instance is added, and while one is damaged.
 //
-// Each phase waits for all live voters, and for at least a majority. That covers many losses that
+// Each phase needs a majority, and waits a while for all live voters. That covers many losses that
 // no node has noticed. A voter that knows of its loss abstains (abstention.h).
 #pragma once
 
@@ -21,6 +21,9 @@ class Registry {
     std::optional<RegistryState> state{};  ///< Must be durable before the messages are sent.
     Outbox messages{};                     ///< Some are for this node.
   };
+
+  /// After so many retries, a ballot no longer waits for a voter that can send but not receive.
+  static constexpr unsigned patient_retries = 30;
 
   explicit Registry(RegistryState stored);
 
@@ -47,9 +50,11 @@ class Registry {
     RegistryBallot ballot;
     Bytes value;
     PrincipalSet voters;
+    std::uint64_t basis;
     bool is_prepared = false;
     RegistryBallot highest_accepted{};
     PrincipalSet answered{};
+    unsigned retries = 0;
   };
 
   void on_request(PrincipalId from, const RegistryMessage& message);

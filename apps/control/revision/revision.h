@@ -148,8 +148,8 @@ using SharedRevision = std::shared_ptr<const Revision>;
 
 /// The next version, in which the current step is done. Precondition of both: there is a step.
 Revision after_step(Revision revision);
-/// The next version, without the remaining steps. A handover in progress must be withheld, or
-/// cancelled at its source.
+/// The next version, without the remaining steps. A handover in progress must be withheld,
+/// cancelled at its source, or of an object that is deleted next.
 Revision after_failure(Revision revision, std::string reason);
 /// The next version, in which the source may be released. Precondition: it `withholds_release`.
 Revision after_authorization(Revision revision);

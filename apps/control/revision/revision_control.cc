@@ -124,6 +124,18 @@ void RevisionControl::request(const ChangePlanner& planner, bool applies,
   });
 }
 
+void RevisionControl::permit_member_change(InstanceId object, const PrincipalSet& members,
+                                           MemberChanger::Permitted done) {
+  // Earlier releases do not report what they have accepted, and 0.2.0 does not report at all.
+  const auto is_of_earlier_release = [this](PrincipalId node) {
+    return node != environment_.self() && environment_.is_linked(node) &&
+           !identity_.has_claimed(node);
+  };
+  if (identity() == nullptr || std::ranges::any_of(members.members(), is_of_earlier_release))
+    return done(true);
+  member_gate_.await(object, members, std::move(done));
+}
+
 PrincipalSet RevisionControl::members_to_add(InstanceId object) const {
   PrincipalSet nodes;
   const SharedRevision& current = reconciler_.revision();

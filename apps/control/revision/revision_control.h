@@ -5,6 +5,7 @@
 #pragma once
 
 #include "apps/control/node_environment.h"
+#include "apps/control/revision/member_gate.h"
 #include "apps/control/revision/planner.h"
 #include "apps/control/revision/reconciler.h"
 #include "apps/control/status/status.h"
@@ -50,6 +51,9 @@ class RevisionControl final : private ReconcilerHost {
   std::string conflict() const { return identity_.conflict(); }
   /// Plans a change. If it `applies`, `done` waits until the cluster has decided on it.
   void request(const ChangePlanner& planner, bool applies, const RevisionLoader::Planned& done);
+  /// As MemberChanger::Permit.
+  void permit_member_change(InstanceId object, const PrincipalSet& members,
+                            MemberChanger::Permitted done);
   Reconciler& reconciler() { return reconciler_; }
   /// The node reports it as LocalFacts::followed_file.
   void set_followed_file(std::uint64_t digest) { followed_file_ = digest; }
@@ -71,6 +75,7 @@ class RevisionControl final : private ReconcilerHost {
   RevisionLoader& loader_ = *environment_.revision_loader();
   IdentityGuard identity_{environment_};
   Reconciler reconciler_;
+  MemberGate member_gate_{environment_.driver(), reconciler_};
   HistoryIds written_ids_ = read_history_ids(environment_.directory());
   std::unique_ptr<ServiceDriver::Timer> timer_;
   std::string logged_;

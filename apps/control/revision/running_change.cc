@@ -50,14 +50,27 @@ Result<ChangePlan> supersede_change(
                                              "); wait for it, or run `parley apply FILE --cancel`" +
                                              more};
   };
-  if (!current.is_abandonable())
-    return refuse(". No file can supersede it, because the new copy may already be in use");
+  const InstanceRecord* const successor = current.step()->kind == StepKind::Handover
+                                              ? current.instance(current.step()->instance)
+                                              : nullptr;
+  const auto refuse_in_use = [&] {
+    return refuse(". The new copy may already be in use, so " +
+                  (successor == nullptr ? "no file can supersede it"
+                                        : "only a file that deletes " + successor->name +
+                                              " can supersede it, once it has stopped advancing"));
+  };
+  if (!current.is_abandonable() && (successor == nullptr || !is_stuck)) return refuse_in_use();
   if (!is_stuck) return refuse(". A corrected file supersedes it once it has stopped advancing");
   Revision abandoned = after_failure(current, "superseded");
   abandoned.version = current.version;
   Result<ChangePlan> plan = plan_from(abandoned);
   if (!plan)
     return refuse(". It is stuck, but this file cannot supersede it:\n" + plan.error().message);
+  const auto deletes_source = [&](const PlanStep& step) {
+    return step.kind == StepKind::Delete && step.instance == successor->predecessor;
+  };
+  if (!current.is_abandonable() && std::ranges::none_of(plan->next.steps, deletes_source))
+    return refuse_in_use();
   const std::string notice = "it abandons " + name + ", which is stuck at: " + current.step()->text;
   plan->warnings.push_back(notice);
   plan->losses.push_back(notice);

@@ -64,7 +64,7 @@ class NodeService {
         stores_(stores),
         control_(control),
         process_(process),
-        members_(objects.service(), control.health()) {}
+        members_(objects.service(), control.health(), control.member_permit()) {}
 
   /// Answers a request to the `metrics` address.
   void handle(const HttpRequest& request, bool loopback, HttpListener::Respond respond);

@@ -24,10 +24,11 @@ std::optional<SharedBytes> naming_leader(const InstanceHealth* health, Duration 
 
 }  // namespace
 
-ObjectMembers::ObjectMembers(ObjectService& service, const NodeHealth& health)
+ObjectMembers::ObjectMembers(ObjectService& service, const NodeHealth& health,
+                             MemberChanger::Permit permit)
     : tables_(service.tables()),
       health_(health),
-      changer_(service.driver(), tables_, health.progress()) {}
+      changer_(service.driver(), tables_, health.progress(), std::move(permit)) {}
 
 MemberChanger::Done ObjectMembers::responding(const InstanceRoute& instance,
                                               Respond respond) const {

@@ -22,7 +22,7 @@ class ObjectMembers {
  public:
   using Respond = std::function<void(HttpResponse response)>;
 
-  ObjectMembers(ObjectService& service, const NodeHealth& health);
+  ObjectMembers(ObjectService& service, const NodeHealth& health, MemberChanger::Permit permit);
 
   /// Precondition: this node hosts the instance.
   void tell(const InstanceRoute& instance, Respond respond) {

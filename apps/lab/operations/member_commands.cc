@@ -38,8 +38,8 @@ MemberChanger& MemberCommands::changer_of(PrincipalId node) {
   };
   std::unique_ptr<MemberChanger>& changer = changers_[node];
   if (!changer) {
-    changer =
-        std::make_unique<MemberChanger>(run_.hosts.service(node).driver(), run_.tables, progress);
+    changer = std::make_unique<MemberChanger>(run_.hosts.service(node).driver(), run_.tables,
+                                              progress, run_.nodes.control(node).member_permit());
   }
   return *changer;
 }

@@ -79,6 +79,24 @@ TEST(RegistryTest, ALostDiskIsHarmlessOnlyBecauseAllLiveVotersAnswer) {
   EXPECT_GT(most_decisions_under({.wipes_a_voter = true, .voters_seem_down = true}), 1U);
 }
 
+TEST(RegistryTest, AVoterThatSendsButCannotReceiveOnlyDelaysADecision) {
+  const PrincipalSet all{PrincipalId{0}, PrincipalId{1}, PrincipalId{2}};
+  const Electorate electorate{all, all, 0, all};
+  std::vector<Registry> nodes(2, Registry{RegistryState{}});
+  nodes[0].propose(proposal(1, 1), 1, electorate);
+  unsigned retries = 0;
+  for (; nodes[0].version() == 0 && retries < 2 * Registry::patient_retries; ++retries) {
+    for (const PrincipalId from : {PrincipalId{0}, PrincipalId{1}}) {
+      for (const auto& [to, message] : nodes[from.value].take_output().messages) {
+        if (to.value < nodes.size()) nodes[to.value].on_message(from, message, electorate);
+      }
+    }
+    nodes[0].retry(electorate);
+  }
+  EXPECT_EQ(nodes[0].version(), 1U);
+  EXPECT_GE(retries, Registry::patient_retries);
+}
+
 PrincipalSet nodes_named(std::string_view digits) {
   PrincipalSet nodes;
   for (const char digit : digits)
@@ -151,6 +169,148 @@ TEST(RegistryTest, AtMostOneSideOfAPartitionDecidesTheFirstRevision) {
       }
     }
   }
+}
+
+/// Five nodes log one member change after the other, while rivals propose a first revision from
+/// reports of any age. No node hears of another's decision.
+class ChangingVoters {
+ public:
+  struct Rules {
+    bool gates_changes = true;
+    bool checks_basis = true;
+  };
+
+  ChangingVoters(const Rules& rules, std::uint64_t seed) : rules_(rules), random_(seed) {
+    deployment_.principals.resize(nodes_.size());
+    deployment_.objects.emplace_back().instance = object;
+    deployment_.objects.front().membership.members = members(0);
+  }
+
+  std::size_t decisions() {
+    std::set<Bytes> decided;
+    for (int step = 0; step < 600; ++step) {
+      const PrincipalId at = act();
+      for (auto& [to, message] : nodes_[at.value].registry.take_output().messages)
+        network_.push_back({at, to, std::move(message)});
+      if (nodes_[at.value].registry.version() > 0)
+        decided.insert(nodes_[at.value].registry.state().decided);
+    }
+    return decided.size();
+  }
+
+ private:
+  static constexpr InstanceId object{1};
+  static constexpr std::array<std::string_view, 5> changes{"012", "0123", "123", "1234", "234"};
+  struct Node {
+    Registry registry{RegistryState{}};
+    std::size_t logged = 0;
+    FirstDecision heard{};
+  };
+
+  static PrincipalSet members(std::size_t epoch) { return nodes_named(changes.at(epoch)); }
+  PrincipalId any_node() { return PrincipalId{static_cast<std::uint32_t>(random_() % 5)}; }
+  ObjectReports::mapped_type facts_of(PrincipalId node) const {
+    return {{object, {nodes_[node.value].logged, members(nodes_[node.value].logged)}}};
+  }
+
+  Electorate electorate_at(PrincipalId node) const {
+    const ObjectReports& reports = nodes_[node.value].heard.reports;
+    Electorate electorate = first_electorate(deployment_, reports);
+    electorate.own_basis = first_electorate(deployment_, {{node, facts_of(node)}}).basis;
+    for (const PrincipalId voter : electorate.voters.members()) {
+      if (!reports.contains(voter)) electorate.dissenting.insert(voter);
+    }
+    return electorate;
+  }
+
+  void report(PrincipalId from, FirstDecision& to) const {
+    const Registry& registry = nodes_[from.value].registry;
+    to.reports[from] = facts_of(from);
+    to.undecided.erase(from);
+    if (registry.version() > 0) {
+      to.decided.insert(from);
+    } else if (registry.state().proposal.empty()) {
+      to.undecided.insert(from);
+    }
+  }
+
+  /// The next change begins once a majority of the latest members has logged them.
+  void change_members(const FirstDecision& heard) {
+    const auto has_logged = [&](PrincipalId node) { return nodes_[node.value].logged == latest_; };
+    const auto logged = std::ranges::count_if(members(latest_).members(), has_logged);
+    if (latest_ + 1 < changes.size() && std::cmp_greater(2 * logged, members(latest_).size()) &&
+        (!rules_.gates_changes || may_change_members(object, members(latest_), heard)))
+      ++latest_;
+  }
+
+  PrincipalId deliver() {
+    std::swap(network_[random_() % network_.size()], network_.back());
+    const auto [from, to, message] = network_.back();
+    network_.pop_back();
+    Electorate electorate = electorate_at(to);
+    if (!rules_.checks_basis) electorate.own_basis = message.accepted.nonce;
+    if (random_() % 5 != 0) nodes_[to.value].registry.on_message(from, message, electorate);
+    return to;
+  }
+
+  /// Returns the node that may have output. Node 0 hears only the first reports.
+  PrincipalId act() {
+    const PrincipalId at = any_node();
+    Node& node = nodes_[at.value];
+    const std::uint64_t action = random_() % 40;
+    if (action == 0 && node.registry.version() == 0) {
+      node.registry.propose(proposal(1, random_()), random_(), electorate_at(at));
+    } else if (action < 4) {
+      node.logged = latest_;
+    } else if (action < 6) {
+      change_members(node.heard);
+    } else if (action < 20 || network_.empty()) {
+      if (at.value != 0 || latest_ == 0) report(any_node(), node.heard);
+    } else {
+      return deliver();
+    }
+    return at;
+  }
+
+  Rules rules_;
+  std::mt19937_64 random_;
+  Deployment deployment_;
+  std::array<Node, 5> nodes_{};
+  std::size_t latest_ = 0;
+  std::vector<std::tuple<PrincipalId, PrincipalId, RegistryMessage>> network_;
+};
+
+TEST(RegistryTest, AFirstRevisionSurvivesAnyNumberOfMemberChanges) {
+  const auto most_decisions = [](const ChangingVoters::Rules& rules) {
+    std::size_t most = 0;
+    for (std::uint64_t seed = 0; seed < 1'000 && most < 2; ++seed)
+      most = std::max(most, ChangingVoters{rules, seed}.decisions());
+    return most;
+  };
+  EXPECT_EQ(most_decisions({}), 1U);
+  EXPECT_GT(most_decisions({.gates_changes = false}), 1U);
+  EXPECT_GT(most_decisions({.checks_basis = false}), 1U);
+}
+
+TEST(RegistryTest, GatewaysOfAnAddedObjectWaitForTheEarlierVoters) {
+  Deployment before;
+  before.principals.resize(8);
+  before.objects.emplace_back().instance = InstanceId{1};
+  before.objects.front().membership.members = nodes_named("012");
+  Deployment after = before;
+  after.objects.emplace_back().instance = InstanceId{2};
+  after.objects.back().membership.members = nodes_named("3456");
+  after.objects.back().clients = nodes_named("7");
+  ASSERT_TRUE(after.objects.back().is_byzantine());
+  EXPECT_NE(first_electorate(before, {}).basis, first_electorate(after, {}).basis);
+  EXPECT_TRUE(may_replace_voters(before, {}));
+
+  FirstDecision known{.undecided = nodes_named("01")};
+  for (const PrincipalId node : nodes_named("012").members())
+    known.reports[node] = {{InstanceId{1}, {0, nodes_named("012")}}};
+  EXPECT_TRUE(may_replace_voters(after, known));
+  known.outdated = nodes_named("1");
+  EXPECT_FALSE(may_replace_voters(after, known));
 }
 
 TEST(RegistryTest, OneUntrustedNodeCanNeitherProposeNorAnnounce) {
@@ -226,6 +386,20 @@ TEST(RevisionTest, OnlyAStuckChangeBeforeItsReleaseIsSuperseded) {
   EXPECT_EQ(abandoned.deleted, std::vector{successor});
   EXPECT_EQ(abandoned.safeguards.value().cancelled.at(source), successor);
   EXPECT_TRUE(abandoned.safeguards.value().kept.empty());
+}
+
+TEST(RevisionTest, AStuckHandoverAfterItsAuthorizationYieldsOnlyToADeletionOfItsObject) {
+  const auto deleting = [](InstanceId object) {
+    return [object](Revision from) {
+      from.steps = {{StepKind::Delete, "d", object}};
+      return Result<ChangePlan>{ChangePlan{from}};
+    };
+  };
+  const Revision released = after_authorization(moving());
+  EXPECT_FALSE(supersede_change(released, false, deleting(source)));
+  EXPECT_FALSE(supersede_change(released, true, deleting(InstanceId{9})));
+  EXPECT_EQ(supersede_change(released, true, deleting(source)).value().next.deleted,
+            std::vector{successor});
 }
 
 TEST(StallWatchTest, OnlyANewDetailIsProgress) {
