@@ -355,11 +355,42 @@ void RecoveryGuard::on_objection(PrincipalId peer, const recovery::Verdict& verd
   // Peers keep objecting to a node that refuses, whatever becomes of its directory.
   if (own_.refused) return effects.push_back(Note{&kernel_notes::refused});
   if (is_new) instruct_backends(effects);
+  if (!verdict.members.empty()) {
+    their_members_[peer] = verdict.members;
+    asked_.insert(peer);
+    if (lacks_sources()) return;
+  }
   own_.lineage.supersede(verdict.remembered_start);
   own_changed_ = true;
   announce(confirming_, effects);
   wanted_.insert(peer);
   on_wake(effects);
+}
+
+/// Whether this node is empty, and too few members have answered with data for it to recover. It
+/// then leaves the peers' memory of its previous directory in force, because that may yet return,
+/// for example when several volumes were not mounted.
+bool RecoveryGuard::lacks_sources() const {
+  if (own_.lineage.confirmed.number > 0 || std::ranges::any_of(objects_, &Guarded::has_history))
+    return false;
+  PrincipalSet sources;
+  for (const auto& [peer, views] : their_members_) {
+    const recovery::PeerMemory* const memory = memory_of(peer);
+    if (memory == nullptr || !memory->records.contains(guard_instance)) sources.insert(peer);
+  }
+  bool lacks = false;
+  for (const Guarded& each : objects_) {
+    if (each.master || each.policy != OnDataLoss::Recover) continue;
+    for (const auto& [peer, views] : their_members_) {
+      const auto view = views.find(each.route->id);
+      if (view == views.end() || !sources.contains(peer)) continue;
+      const PrincipalSet& members = view->second;
+      if (!members.contains(self_) || 2 * (members & sources).size() >= members.size())
+        return false;
+      lacks = true;
+    }
+  }
+  return lacks;
 }
 
 bool RecoveryGuard::is_confirmed(const Guarded& guarded) const {

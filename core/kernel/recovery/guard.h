@@ -150,6 +150,7 @@ class RecoveryGuard final : public Machine {
   void on_backend_reply(RequestId request, Effects& effects);
   void on_verdict(PrincipalId peer, recovery::Verdict verdict, Effects& effects);
   void on_objection(PrincipalId peer, const recovery::Verdict& verdict, Effects& effects);
+  bool lacks_sources() const;
   void lose_data(bool last_append_only);
   void instruct_backends(Effects& effects) const;
   void announce(const PrincipalSet& peers, Effects& effects) const;
@@ -163,6 +164,7 @@ class RecoveryGuard final : public Machine {
 
   // What it remembers of its peers, and its log (guard_memory.cc).
   void on_announcement(PrincipalId peer, const recovery::Announcement& message, Effects& effects);
+  std::map<InstanceId, PrincipalSet> known_members() const;
   void on_stale_peer(PrincipalId peer, const StalePeer& stale, Effects& effects);
   void report(Effects& effects);
   bool wants_report();

@@ -51,6 +51,7 @@ void RecoveryGuard::on_announcement(PrincipalId peer, const recovery::Announceme
     const bool has_voted = voted_since_loss(known->second, lineage) &&
                            !(histories_ && vote_was_sound(known->second, lineage));
     on_stale_peer(peer, {verdict.token, finding, has_voted}, effects);
+    if (is_empty && !histories_->has_earlier_rules()) verdict.members = known_members();
     return effects.push_back(Send{peer, recovery::Verdict::type, parley::encode(verdict)});
   }
   const bool is_new_start =
@@ -75,8 +76,14 @@ void RecoveryGuard::on_announcement(PrincipalId peer, const recovery::Announceme
     announce(PrincipalSet{peer}, effects);
   }
   if (!message.wants_answer) return;
-  for (const Guarded& each : objects_) verdict.members[each.route->id] = each.members->members;
+  verdict.members = known_members();
   effects.push_back(Send{peer, recovery::Verdict::type, parley::encode(verdict)});
+}
+
+std::map<InstanceId, PrincipalSet> RecoveryGuard::known_members() const {
+  std::map<InstanceId, PrincipalSet> members;
+  for (const Guarded& each : objects_) members[each.route->id] = each.members->members;
+  return members;
 }
 
 void RecoveryGuard::on_stale_peer(PrincipalId peer, const StalePeer& stale, Effects& effects) {

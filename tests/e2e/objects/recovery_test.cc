@@ -172,6 +172,28 @@ TEST_P(StoreRotTest, NodesWhoseDirectoriesHaveVanishedAcknowledgeNothing) {
 
 INSTANTIATE_TEST_SUITE_P(Stores, StoreRotTest, testing::Values("journal", "rocksdb"));
 
+TEST(UnmountedVolumeTest, AMajorityOfDirectoriesIsAcceptedBackAfterEmptyStarts) {
+  for (const char* backend : {"multi_paxos", "chain"}) {
+    Cluster cluster{"journal", backend};
+    cluster.start_all();
+    cluster.ask("r1", {"SET", "key", "acknowledged"});
+    const std::vector<std::string> nodes{"r2", "r3"};
+    for (const std::string& node : nodes) cluster.kill_hard(node);
+    for (const std::string& node : nodes) {
+      fs::rename(cluster.data_of(node), cluster.folder() / (node + ".volume"));
+      cluster.start(node);
+      ASSERT_TRUE(cluster.logs(node, "this is not the directory that r1 last saw"));
+    }
+    for (const std::string& node : nodes) cluster.kill_hard(node);
+    for (const std::string& node : nodes) {
+      fs::remove_all(cluster.data_of(node));
+      fs::rename(cluster.folder() / (node + ".volume"), cluster.data_of(node));
+      cluster.start(node);
+    }
+    EXPECT_EQ(cluster.ask("r2", {"SET", "key", "later", "GET"}).text, "acknowledged") << backend;
+  }
+}
+
 // Goal: the same record rots on every node, so only their memory can repair it. The log is too
 // large for the host's own copy, so each backend has to write a checkpoint.
 TEST(ScrubTest, RunningNodesRewriteTheirDamagedStores) {
