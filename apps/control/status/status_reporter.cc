@@ -42,9 +42,9 @@ dashboard::Comparison comparison_view(const ObjectService& objects, InstanceId o
 
 /// Whether `node` was an initial member and is no longer needed by any instance. Only a node with a
 /// quorum can tell. A member that a configuration master has evicted for a failure is still wanted.
-bool was_removed(const Tables& tables, const NodeHealth& health, PrincipalId node) {
+bool was_removed(const Node& kernel, const NodeHealth& health, PrincipalId node) {
   bool was_member = false;
-  for (const InstanceRoute& route : tables.instances) {
+  for (const InstanceRoute& route : kernel.tables().instances) {
     if (!route.hosts.contains(node)) continue;
     const InstanceHealth* watched = health.find(route.id);
     if (watched == nullptr || !route.roles.empty()) return false;
@@ -53,7 +53,10 @@ bool was_removed(const Tables& tables, const NodeHealth& health, PrincipalId nod
     if (!leader || !view.available || !view.replica || view.is_byzantine) return false;
     // An Oracle that replaces failed members by itself does not record what the operator wants.
     if (!route.wires.empty() && view.replica->wanted.empty()) return false;
-    if (view.replica->leads && view.membership->members.contains(node)) return false;
+    // The view and the leader's last ping may be older than a change that this member has logged.
+    if (kernel.membership(route.id)->members.contains(node) &&
+        (view.replica->leads || leader->members.contains(kernel.self())))
+      return false;
     if ((leader->members | view.membership->learners | view.replica->wanted).contains(node))
       return false;
     was_member = was_member || route.membership->members.contains(node);
@@ -77,7 +80,8 @@ dashboard::ClusterStatus StatusReporter::cluster_status(const PrincipalSet& show
     status.nodes.back().name = name(node);
     const PrincipalEntry& entry = tables.deployment.principals[node.value];
     status.nodes.back().addresses = {entry.address, entry.resp, entry.metrics};
-    if (was_removed(tables, control_.health(), node)) status.removed.push_back(name(node));
+    if (was_removed(environment_.kernel(), control_.health(), node))
+      status.removed.push_back(name(node));
   });
   dashboard::summarize(status);
   return status;

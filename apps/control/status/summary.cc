@@ -40,6 +40,10 @@ void add_groups(std::vector<Group>& groups, const std::vector<Group>& more) {
   }
 }
 
+bool is_trusted_about(const InstanceStatus& instance, const std::string& node) {
+  return instance.clients.empty() || std::ranges::count(instance.clients, node) > 0;
+}
+
 /// The latest comparison counts. Among the reports of one, a difference counts first, and then the
 /// one with the most digests.
 void add_comparison(InstanceStatus& instance, const std::string& node, const Comparison& reported) {
@@ -48,9 +52,8 @@ void add_comparison(InstanceStatus& instance, const std::string& node, const Com
                                   "equal",     "partial", "not_compared"};
     return std::pair{each.position, order.end() - std::ranges::find(order, each.outcome)};
   };
-  const bool is_trusted = instance.clients.empty() ||
-                          std::ranges::find(instance.clients, node) != instance.clients.end();
-  if (is_trusted && rank(reported) > rank(instance.comparison)) instance.comparison = reported;
+  if (is_trusted_about(instance, node) && rank(reported) > rank(instance.comparison))
+    instance.comparison = reported;
 }
 
 void add_view(InstanceStatus& instance, const std::string& node, const InstanceView& view) {
@@ -146,14 +149,20 @@ void summarize_instance(InstanceStatus& instance, const std::vector<NodeStatus>&
               .plugins = instance.plugins,
               .clients = instance.clients,
               .faulty_max = instance.faulty_max};
+  // Later comparisons leave out a replica that was suspended for its difference.
+  const Comparison* unrepaired = nullptr;
   for (const NodeStatus& node : nodes) {
     if (!node.answers()) continue;
     for (const InstanceView& view : node.report->instances) {
       if (view.name != instance.name) continue;
       add_view(instance, node.name, view);
       add_tolerance(instance, view, nodes);
+      if (view.role == "suspended" && view.comparison.outcome == "different" &&
+          is_trusted_about(instance, node.name))
+        unrepaired = &view.comparison;
     }
   }
+  if (unrepaired != nullptr) instance.comparison = *unrepaired;
   if (!instance.clients.empty()) keep_corroborated(instance, nodes);
   if (!instance.available) instance.tolerance = {};
   std::ranges::sort(instance.groups, [](const Group& left, const Group& right) {

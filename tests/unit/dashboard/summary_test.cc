@@ -73,6 +73,10 @@ TEST(SummaryTest, TheLatestComparisonCountsAndADifferenceIsNotHealthy) {
   };
   EXPECT_EQ(status_with({"partial", "", 9}, {"different", "", 9}).health, ClusterHealth::Degraded);
   EXPECT_EQ(status_with({"equal", "", 10}, {"different", "", 9}).health, ClusterHealth::Healthy);
+  const ClusterStatus unrepaired = summarized(
+      {node("r1", NodeState::Ready, {.available = true, .comparison = {"partial", "", 10}}),
+       node("r2", NodeState::Unready, {.role = "suspended", .comparison = {"different", "", 9}})});
+  EXPECT_EQ(std::ranges::count(unrepaired.conditions, "replicas_differ", &ConditionView::name), 1);
   EXPECT_EQ(status_with({}, {"not_compared"}).instances[0].comparison.outcome, "not_compared");
 }
 
