@@ -3,6 +3,7 @@
 
 #include "core/api/preparing_object.h"
 #include "core/base/digest.h"
+#include "core/objects/session_object.h"
 
 namespace parley {
 namespace {
@@ -29,6 +30,17 @@ Bytes logged_form(const Object& state, ByteView method) {
   PreparationCache cache;
   Prepared prepared = copy->preparing()->prepare(method, SIZE_MAX, cache);
   return prepared.method ? *std::move(prepared.method) : to_bytes(method);
+}
+
+/// The engine may put a change of the cluster settings in front of the method that it logs.
+bool is_entry_of(ByteView decided, const Object& state, ByteView method) {
+  constexpr std::size_t settings_prefix_size = 3;
+  Reader in{decided.subspan(std::min(decided.size(), settings_prefix_size))};
+  const SettingsChange change = read_change(in);
+  if (equal(decided, method)) return true;
+  const Bytes logged = logged_form(state, method);
+  return equal(decided, logged) ||
+         (in.ok() && equal(decided, method_with_settings(change, logged)));
 }
 
 }  // namespace
@@ -74,7 +86,7 @@ std::optional<Violation> Invariants::on_pushed(PrincipalId node, InstanceId inst
   for (auto at = decisions_.lower_bound({instance, {}, 0});
        at != decisions_.end() && at->first.instance == instance; ++at) {
     const ByteView decided = at->second.value;
-    if (equal(decided, method) || equal(decided, logged_form(*state, method))) return std::nullopt;
+    if (is_entry_of(decided, *state, method)) return std::nullopt;
     state->apply(at->second.value);
     if (changes_nothing(*state, method)) return std::nullopt;
   }
@@ -92,8 +104,7 @@ std::optional<Violation> Invariants::on_result(PrincipalId node, InstanceId inst
   for (auto at = decisions_.lower_bound({instance, {}, 0});
        at != decisions_.end() && at->first.instance == instance; ++at) {
     const ByteView decided = at->second.value;
-    const bool is_it = equal(decided, method) || equal(decided, logged_form(*state, method));
-    if (is_it && gives(decided)) return std::nullopt;
+    if (is_entry_of(decided, *state, method) && gives(decided)) return std::nullopt;
     state->apply(at->second.value);
     if (changes_nothing(*state, method) && gives(method)) return std::nullopt;
   }

@@ -14,10 +14,10 @@
 #include "apps/lab/history/dialect.h"
 #include "apps/lab/redis/redis_workload.h"
 #include "apps/lab/replay/earlier_release.h"
-#include "apps/lab/run/run_setting.h"
 #include "apps/lab/run/storage_faults.h"
 #include "apps/lab/simulate.h"
 #include "apps/lab/steering/search.h"
+#include "apps/lab/world/callers.h"
 #include "apps/lab/world/member_changes.h"
 #include "apps/lab/world/program_checks.h"
 #include "apps/lab/world/simulated_hosts.h"
@@ -288,12 +288,18 @@ Status Simulator::check(const Plan& plan) const {
   for (const WorkloadPlan& workload : plan.workloads) {
     if (Status fits = check(workload); !fits) return fits;
   }
+  const auto submits_to_store = [&](const WorkloadPlan& workload) {
+    const std::size_t store = *resp::RedisWorkload::object_of(*plan.redis_workload(), *tables_);
+    return script_ == nullptr && Callers::serve(workload, *tables_, store) &&
+           std::ranges::count(objects_of(workload, tables_->deployment), store) > 0;
+  };
   const auto redis_workloads =
       std::ranges::count(plan.workloads, Asking::Redis, &WorkloadPlan::asking);
-  if (redis_workloads > 1 || (redis_workloads == 1 && has_submitters(*this, plan))) {
+  if (redis_workloads > 1 ||
+      (redis_workloads == 1 && std::ranges::any_of(plan.workloads, submits_to_store))) {
     return Error{
         ErrorCode::Configuration,
-        "[[workload]] name: expected 'redis' once, and only beside workloads of whole calls"};
+        "[[workload]] name: expected 'redis' once, and no 'submit' workload on its object"};
   }
   if (asked_both_ways(plan, tables_->deployment)) {
     return Error{ErrorCode::Configuration,

@@ -14,7 +14,7 @@ void encode(Writer& out, const Configuration& configuration) {
   out.varint(configuration.epoch);
 }
 
-void encode(Writer& out, const CacheTree::Term& term) {
+void encode_term(Writer& out, const CacheTree::Term& term) {
   out.varint(term.leader.value);
   out.varint(term.base.time);
   out.varint(term.base.version);
@@ -218,7 +218,7 @@ void CacheTree::encode(Bytes& out) const {
   writer.varint(terms_.size());
   for (const auto& [time, at] : terms_) {
     writer.varint(time);
-    parley::encode(writer, at);
+    encode_term(writer, at);
   }
 }
 

@@ -151,7 +151,7 @@ Status ChangeScript::check(const Plan& plan, const Tables& first) const {
     return refuse("at most 512 nodes");
   for (const WorkloadPlan& workload : plan.workloads) {
     if (workload.asking == Asking::Submit)
-      return refuse("a workload of whole calls, found 'submit'");
+      return refuse("no 'submit' workload; every object gets its example methods without one");
     const auto is_byzantine = &ObjectEntry::is_byzantine;
     if (!workload.variant.empty() && std::ranges::any_of(all_instances_.objects, is_byzantine))
       return refuse("backends that support the scripts of the workload '" + workload.variant + "'");

@@ -44,7 +44,8 @@ void ModelledStorage::scrub(std::size_t /*store*/, std::uint64_t bytes, Done<Sli
   });
 }
 
-/// A log that takes no checkpoint counts as small, so that the host has a copy in memory.
+/// A log that is empty or takes no checkpoint counts as small, so that the host has a copy in
+/// memory.
 void ModelledStorage::begin_repair(std::size_t /*store*/,
                                    Done<Result<std::vector<InstanceId>>> done) {
   soon([this, done] {
@@ -53,7 +54,8 @@ void ModelledStorage::begin_repair(std::size_t /*store*/,
       const InstanceId id = each->route().id;
       if (dynamic_cast<const CheckpointBackend*>(backend_in(cluster_.world().machine(node_, id))) ==
               nullptr ||
-          !cluster_.hosts().service(node_).follows_log(id))
+          !cluster_.hosts().service(node_).follows_log(id) ||
+          logs_[id].appended_bytes + logs_[id].snapshot_bytes == 0)
         continue;
       large.push_back(id);
       awaited_[id] = logs_[id].snapshots;
@@ -66,7 +68,7 @@ void ModelledStorage::finish_repair(std::size_t /*store*/, Done<Result<std::stri
   soon([this, done] {
     std::erase_if(awaited_, [&](const auto& each) {
       return logs_[each.first].snapshots > each.second ||
-             cluster_.hosts().service(node_).supervisor_of(each.first) == nullptr;
+             cluster_.tables_of(node_).instance(each.first) == nullptr;
     });
     cluster_.machine(node_).has_rotten_store = !awaited_.empty();
     done(std::string{awaited_.empty() ? "store.damaged" : ""});

@@ -23,13 +23,11 @@ bool votes_unnoticed(const RunContext& run, PrincipalId node, const DiskLoss& lo
 }
 
 /// Whether a node with a sound disk has dropped a torn append, and still waits for its peers.
-bool waits_after_torn_append(const RunContext& run, const InstanceRoute& object, bool has_master) {
-  const bool needs_all = has_master || object.on_data_loss == OnDataLoss::Refuse;
+bool waits_after_torn_append(const RunContext& run, const InstanceRoute& object) {
   return std::ranges::any_of(
       (object.hosts - run.storage.damaged()).members(), [&](PrincipalId node) {
         if (run.world.machine(node, object.id) == nullptr) return false;
         const Node& kernel = *run.world.kernel(node);
-        if (needs_all) return !run.votes(node, object.id);
         return kernel.participation(object.id) == Participation::Recovering &&
                !kernel.recovery_guard()->has_unrepaired_loss();
       });
@@ -66,9 +64,6 @@ std::optional<Excuse> find_excuse(const RunContext& run) {
   for (const InstanceRoute& object : run.objects()) {
     std::size_t last_appends = 0;
     const std::size_t members = object.membership->members.size();
-    const bool has_master =
-        (run.current->backend_guarantees(*run.current->deployment.object(object.id)) &
-         PARLEY_GUARANTEE_NEEDS_CONFIGURATION) != 0;
     if (has_no_majority_state(run, object))
       excuse = {"a diverged state spread before it was found, and no majority agrees", false};
     if (cannot_spare_diverged_replica(run, object))
@@ -89,7 +84,7 @@ std::optional<Excuse> find_excuse(const RunContext& run) {
       } else if (loss.redundancy == Redundancy::Exceeded &&
                  run.storage.losses().size() + majority(members) > members) {
         excuse = {"more disks were damaged than the members tolerate", false};
-      } else if (waits_after_torn_append(run, object, has_master)) {
+      } else if (waits_after_torn_append(run, object)) {
         excuse = {"a torn append met the loss of another disk", false};
       }
     }

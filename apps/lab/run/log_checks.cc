@@ -36,6 +36,8 @@ class LogChecks final : public Workload {
       if (loss.found == DataLoss::None && loss.redundancy == Redundancy::Exceeded)
         checks_refinement_ = false;
     }
+    // The cluster was founded from another file, so the check has missed its events.
+    if (on_other_file_.contains(node) && !output.decides.empty()) checks_refinement_ = false;
     if (!checks_refinement_ || on_other_file_.contains(node) || run_.storage.must_refuse(node))
       return;
     for (const NodeOutput::Noted& noted : output.notes) {

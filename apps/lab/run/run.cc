@@ -99,7 +99,7 @@ class Run final : private ClusterObserver {
     if (!is_operated(simulator_, plan_)) return;
     faults_ = add(std::make_unique<operations::ClusterFaults>(run_));
     if (plan_.has_operator) add(std::make_unique<operations::SimulatedOperator>(run_, *faults_));
-    add(std::make_unique<operations::FinalStates>(run_, !has_submitters(simulator_, plan_)));
+    add(std::make_unique<operations::FinalStates>(run_, !only_submits(simulator_, plan_)));
     add(make_health_checks(run_));
   }
 

@@ -42,7 +42,7 @@ ServiceOptions draw_service(const Simulator& simulator, const Plan& plan, std::u
     interval = shortens && !plan.faults.empty() ? shorter : Duration{};
   // Settings and marks would be added to what submitters decide. Probes would keep a program from
   // ever becoming idle.
-  const bool submits = has_submitters(simulator, plan);
+  const bool submits = only_submits(simulator, plan);
   return {.proposes_settings = !options.trusts_stores && !submits,
           .probes_replicas = false,
           .serves_managed_objects = true,
@@ -59,9 +59,12 @@ ServiceOptions draw_service(const Simulator& simulator, const Plan& plan, std::u
 
 }  // namespace
 
-bool has_submitters(const Simulator& simulator, const Plan& plan) {
+bool only_submits(const Simulator& simulator, const Plan& plan) {
   const Tables& tables = simulator.tables();
-  return simulator.script() == nullptr &&
+  const auto makes_calls = [](const WorkloadPlan& workload) {
+    return workload.asking == Asking::Call || workload.asking == Asking::Redis;
+  };
+  return simulator.script() == nullptr && std::ranges::none_of(plan.workloads, makes_calls) &&
          std::ranges::any_of(plan.workloads, [&](const WorkloadPlan& workload) {
            return std::ranges::any_of(
                objects_of(workload, tables.deployment),

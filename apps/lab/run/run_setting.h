@@ -9,8 +9,8 @@
 
 namespace parley {
 
-/// Whether the plan has callers that are checked against the very bytes that are decided.
-bool has_submitters(const Simulator& simulator, const Plan& plan);
+/// Whether all clients of objects pull, invoke and push. Nothing but their methods is decided then.
+bool only_submits(const Simulator& simulator, const Plan& plan);
 /// Those of the last reload that has any. Null: the nodes write no backups.
 const BackupSettings* backup_settings_of(const Simulator& simulator);
 /// Whether an operator or a fault acts on the cluster as a whole, or its nodes write backups.

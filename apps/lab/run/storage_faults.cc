@@ -33,9 +33,12 @@ std::vector<PrincipalId> peers_of(const Tables& tables, PrincipalId node) {
   return peers.members();
 }
 
-bool lacks_records(const RecoveryGuard& guard, const recovery::PeerMemory& memory) {
-  return std::ranges::any_of(
-      memory.records, [&](const auto& log) { return log.second > guard.records(log.first); });
+/// A peer also remembers the logs of instances that have been deleted since.
+bool lacks_records(const Tables& tables, const RecoveryGuard& guard,
+                   const recovery::PeerMemory& memory) {
+  return std::ranges::any_of(memory.records, [&](const auto& log) {
+    return tables.instance(log.first) != nullptr && log.second > guard.records(log.first);
+  });
 }
 
 }  // namespace
@@ -246,7 +249,7 @@ PrincipalSet StorageFaults::witnesses_of(PrincipalId node, const Disk& older) co
     if (memory == nullptr) continue;
     const recovery::NodeStart& met = memory->lineage.current();
     if (starts.empty() || met.number > starts.back().number ||
-        (met.token == starts.back().token && lacks_records(own, *memory)))
+        (met.token == starts.back().token && lacks_records(tables, own, *memory)))
       witnesses.insert(peer);
   }
   return witnesses;

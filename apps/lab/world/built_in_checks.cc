@@ -79,8 +79,9 @@ std::vector<CheckTally> built_in_checks(const Simulator& simulator, const Plan& 
   if (SimulatedHosts::timed_object(simulator.tables()) != nullptr && !covered.applies_changes) {
     add("agreed_time", covered.clock_readings, "clock reading", "no node had an agreed time");
   }
-  if (covered.comparisons) {
-    add("compared_states", *covered.comparisons, "comparison", "no comparison had two digests");
+  if (!deployment.objects.empty()) {
+    add("compared_states", covered.comparisons.value_or(0), "comparison",
+        "no run compared the digests of two replicas");
   }
 
   disabled.clear();

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "apps/lab/world/workload.h"
+#include "apps/service/data_commands.h"
 #include "core/objects/session_object.h"
 
 namespace parley {
@@ -157,7 +158,9 @@ Call Processes::next_call(Process& process) {
   Call call;
   call.method = *process.initial->parse_method(words);
   call.timeout = tick_ * prng_.between(timeout_ticks_min, timeout_ticks_max);
-  draw_mode(call, process.initial->reads_only(call.method));
+  const bool reads = process.initial->reads_only(call.method);
+  draw_mode(call, reads);
+  process.is_raw_read = reads && call.mode != CallMode::AtLeastOnce;
   process.asked = *process.dialect->asked(words);
   return call;
 }
@@ -184,6 +187,8 @@ void Processes::on_result(std::uint32_t index, ByteView encoded) {
   const std::optional<CallResult> result = decode_result(encoded);
   if (!result || result->kind == CallResultKind::Unknown) return end_call(index, EventType::Info);
   if (result->kind != CallResultKind::Ok) return end_call(index, EventType::Fail);
+  if (process.is_raw_read && resp::wants_tick(result->value))
+    return end_call(index, EventType::Fail);
   const std::string described = process.initial->describe(result->value);
   const auto is_too_early = process.dialect->is_too_early;
   if (is_too_early != nullptr && is_too_early(described)) return end_call(index, EventType::Fail);

@@ -77,7 +77,8 @@ class Processes {
     std::uint32_t calls_left;  ///< Before the healing.
     bool waiting = false;
     bool done = false;
-    std::uint32_t calls = 0;  ///< Part of the request id.
+    bool is_raw_read = false;  ///< It reads in a mode for which no node adds PARLEY.TICK.
+    std::uint32_t calls = 0;   ///< Part of the request id.
     history::Event asked{};
   };
 

@@ -136,6 +136,10 @@ std::string summary(const SimulateOutcome& outcome) {
   }
   for (const CheckTally& check : report.checks) {
     if (check.runs_undecided > 0) out += fmt::format("; {} is undecided", title_of(check));
+    if (check.name != "progress_after_heal" || check.remarks.empty()) continue;
+    std::uint64_t excused = 0;
+    for (const auto& [reason, runs] : check.remarks) excused += runs;
+    out += fmt::format("; {} stopped with an excuse", count_text(excused, "run"));
   }
   if (!outcome.notes_missed.empty()) {
     out += "; notes expected and not reached: " + joined(outcome.notes_missed);

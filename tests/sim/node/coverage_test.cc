@@ -120,6 +120,30 @@ TEST(NodeCoverageTest, DefaultSeedsCompactTransferAndCompareStates) {
             Names{});
 }
 
+TEST(NodeCoverageTest, SubmittersOfAnotherObjectLeaveTheStoreItsClientsAndComparisons) {
+  Plan plan = node_plan();
+  plan.workloads.push_back({.asking = Asking::Submit, .object = "users"});
+  CampaignReport report;
+  run_seeds({"node/three"}, plan, 4, report);
+  for (const std::string check : {"push_result", "compared_states", "restore_is_exact"}) {
+    const auto tally = std::ranges::find(report.checks, check, &CheckTally::name);
+    EXPECT_TRUE(tally != report.checks.end() && tally->evaluations > 0) << check;
+  }
+}
+
+// In this seed, the leader still took a wiped member for removed just after it had added it again.
+TEST(NodeCoverageTest, AMemberThatIsAddedAgainCountsAtOnce) {
+  const Plan plan{
+      .hurt_ticks = 10'000,
+      .faults = {{.fault = FaultClass::CrashRestart,
+                  .every_ticks = 3'000,
+                  .lasts_ticks = {10, 3'000}}},
+      .workloads = {{.asking = Asking::Call, .object = "kv", .clients = 2, .ticks = {0, 10'000}}},
+      .has_operator = true};
+  const RunReport run = changing_cluster({"../../configs/kv"}).simulator->run(plan, 19);
+  EXPECT_FALSE(run.violation) << run.violation->message;
+}
+
 TEST(NodeCoverageTest, ARunWithEveryWorkloadRepeatsExactly) {
   Deployment reloaded = changing_cluster({"node/program"}).simulator->tables().deployment;
   ++reloaded.key_epoch;
