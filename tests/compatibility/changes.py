@@ -284,6 +284,14 @@ class ChangeTest(unittest.TestCase):
         self.assertIn("older than the cluster's password", hosts.apply(1, "--renew", "kv"))
         hosts.apply(1, "--revision", "1")
         self.assertEqual(hosts.accepting("old-secret"), [])
+        hosts.resp = ""
+        hosts.write(0)
+        hosts.restart(0)
+        self.assertEqual(hosts.accepting("new-secret"), [0, 1, 2])
+        hosts.put_password("own-secret", 1)
+        hosts.parley(1, "reload")
+        hosts.apply(2, "--revision", "1")
+        self.assertEqual(hosts.accepting("own-secret"), [])
         for file in hosts.folder.glob("*/data/**/*"):
             if file.is_file() and file.stat().st_size < 100_000:
                 self.assertNotIn(b"-secret", file.read_bytes(), file)
@@ -296,8 +304,10 @@ class ChangeTest(unittest.TestCase):
         hosts.write(0)
         hosts.apply(0, "--if-revision", "0")
         self.assertIn("resp.clients_max: (not set) -> 77", hosts.apply(1, status=78))
-        hosts.parley(1, "config get", "--output", "kv.toml")
         file = hosts.home(1) / "kv.toml"
+        file.write_text(file.read_text().replace("'data'", "'./data'"))
+        hosts.parley(1, "config get", "--output", "kv.toml")
+        self.assertIn("./data", file.read_text())
         file.write_text(file.read_text().replace("= 77", "= 88"))
         hosts.apply(1)
         self.assertTrue(file.read_text().startswith("# parley: base revision 2\n"))
@@ -529,6 +539,21 @@ class ChangeTest(unittest.TestCase):
         hosts.apply(0, "--delete", "kv", "--without", "r1")
         hosts.kill(0)
         hosts.parley(0, "objects salvage", "kv#1", "data/r0", "kv.state", status=78)
+
+    def test_a_store_that_has_moved_to_memory_restarts_empty_any_number_of_times(self) -> None:
+        hosts = self.hosts
+        hosts.begin()
+        hosts.store = "memory"
+        hosts.write()
+        hosts.apply(0)
+        for _ in range(2):
+            for node in range(3):
+                hosts.kill(node)
+            hosts.start(0, 1, 2)
+            hosts.expect(0, "EXISTS first", "0")
+            hosts.expect(0, "SET first 2", "OK")
+        hosts.restart(1)
+        hosts.expect(1, "GET first", "2")
 
     def test_renewal_repairs_a_backend_that_cannot_recover(self) -> None:
         hosts = self.hosts

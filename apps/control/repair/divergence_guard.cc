@@ -120,8 +120,10 @@ void DivergenceGuard::advance_rebuild(Replica& replica) {
     replica.stage = Divergence::Found;  // So that the approval is renewed.
   }
   if (!enter(replica, obstacle.empty() ? Divergence::Approved : Divergence::Found)) return;
-  if (obstacle.empty() && environment_.restart())
+  if (obstacle.empty() && environment_.restart()) {
+    environment_.log(LogLevel::Warning, "object " + replica.name + ": restarting to rebuild it");
     return environment_.mark(CoverageMark::RebuildApproved);
+  }
   if (obstacle.empty()) obstacle = "the application restarts this node";
   if (std::exchange(replica.logged_obstacle, obstacle) == obstacle) return;
   environment_.mark(CoverageMark::RebuildPostponed);

@@ -59,6 +59,25 @@ void TomlEditor::set(const Path& path, const std::string& value) {
   expect(find(path) != nullptr, path);
 }
 
+void TomlEditor::erase(const Path& path) {
+  const TomlValue* const table = find({path.begin(), path.end() - 1});
+  const TomlEntry* const entry = table == nullptr ? nullptr : table->find(path.back());
+  if (entry == nullptr) return;
+  const std::size_t begin = offset_of(entry->key_span.begin);
+  const std::size_t end = offset_of(entry->value.span.end);
+  if (text_[offset_of(table->span.begin)] != '{') {
+    const std::size_t next_line = std::min(text_.find('\n', end), text_.size() - 1) + 1;
+    return expect(splice(offset_of({entry->key_span.begin.line, 1}), next_line, ""), path);
+  }
+  // In an inline table, one comma goes with the entry.
+  const std::size_t before = text_.find_last_not_of(" \t", begin - 1);
+  const std::size_t after = text_.find_first_not_of(" \t", end);
+  const bool is_last = text_[after] != ',';
+  expect(
+      splice(is_last && text_[before] == ',' ? before : before + 1, is_last ? end : after + 1, ""),
+      path);
+}
+
 void TomlEditor::append(const Path& path, const std::string& item) {
   const TomlValue* const list = find(path);
   if (list == nullptr || (list->kind == TomlValue::Kind::Array && list->items.empty()))

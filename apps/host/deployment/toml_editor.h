@@ -24,6 +24,8 @@ class TomlEditor {
   const TomlValue* find(const Path& path) const;
   /// Replaces the value, or adds the key last in its table. `value` is TOML.
   void set(const Path& path, const std::string& value);
+  /// Removes the key, if it is there. Its table stays.
+  void erase(const Path& path);
   /// Adds an item to an array. A single value becomes an array.
   void append(const Path& path, const std::string& item);
   /// Adds a table with a header at the end of the file.

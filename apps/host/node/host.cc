@@ -114,10 +114,11 @@ struct Host::State {
     const std::string& name = options.tables->deployment.name;
     const Result<RereadDeployment> read = options.reload.reread();
     if (!read || read->has_edits) {
-      return log_warning(name, "the rebuild of a replica waits, because " + options.reload.file +
+      return log_warning(name, "the restart that this node needs waits, because " +
+                                   options.reload.file +
                                    " has changed; reload it, undo the change or restart the node");
     }
-    log_warning(name, "restarting to rebuild a replica");
+    log_warning(name, "restarting");
     stop_nodes(true);
   }
 

@@ -4,6 +4,7 @@
 #include <array>
 
 #include "apps/host/deployment/reading.h"
+#include "apps/host/deployment/toml_editor.h"
 
 namespace parley::revision {
 namespace {
@@ -127,6 +128,21 @@ TomlValue with_settings(TomlValue tree, const SettingValues& values) {
     set_setting(tree, key, value_of_setting(setting_in(values, key)));
   }
   return tree;
+}
+
+Result<std::string> with_local_paths(const std::string& text, const std::string& local) {
+  const SettingValues theirs = settings_of(tree_of_file(text));
+  const SettingValues own = settings_of(tree_of_file(local));
+  TomlEditor editor{text};
+  for (const std::string& key : differing_settings(theirs, own)) {
+    const SettingScope scope = scope_of_setting(key);
+    const bool is_other_path =
+        scope == SettingScope::Certificate && theirs.contains(key) && own.contains(key);
+    if (scope != SettingScope::Node && !is_other_path) continue;
+    const TomlEditor::Path path{key.substr(0, key.find('.')), key.substr(key.find('.') + 1)};
+    own.contains(key) ? editor.set(path, own.at(key)) : editor.erase(path);
+  }
+  return editor.result();
 }
 
 bool defines_same_cluster(const std::string& left, const std::string& right) {

@@ -32,6 +32,9 @@ SettingValues settings_of(const TomlValue& tree);
 /// The definitions of the tree with these settings. A node that has no address among them keeps its
 /// entry.
 TomlValue with_settings(TomlValue tree, const SettingValues& values);
+/// The text with the directories and the paths of certificates that `local` has, because they may
+/// differ between hosts.
+Result<std::string> with_local_paths(const std::string& text, const std::string& local);
 /// Whether both files have the same definitions.
 bool defines_same_cluster(const std::string& left, const std::string& right);
 /// Unlike toml_text, which is for messages, it loses nothing.

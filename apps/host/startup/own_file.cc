@@ -83,6 +83,29 @@ NodeSettings OwnFile::with_edited_paths(NodeSettings record) const {
   return record;
 }
 
+bool OwnFile::is_old_copy(const NodeSettings& record, const revision::Revision& revision,
+                          const std::vector<revision::PastRevision>& history) const {
+  const auto has_settings = [&](const SettingValues& other) {
+    return std::ranges::all_of(revision::differing_settings(values_, other), [](const auto& key) {
+      return key == revision::password_setting ||
+             revision::scope_of_setting(key) >= SettingScope::Certificate;
+    });
+  };
+  const auto is_copied = [&](const revision::PastRevision& past) {
+    return past.number < revision.number &&
+           has_settings(revision::settings_of(
+               revision::tree_of_file(revision::files_of(past.content).text)));
+  };
+  return revision.applied && !has_settings(record.file) &&
+         !has_settings(applied_settings(revision)) && std::ranges::any_of(history, is_copied);
+}
+
+NodeSettings OwnFile::without_edits(NodeSettings record, const revision::Revision& revision) const {
+  record = with_edited_paths(std::move(record));
+  record.file = settings(record, &revision);
+  return record;
+}
+
 NodeSettings OwnFile::following(NodeSettings record, const revision::Revision& revision) const {
   if (record.revision == revision.number) return record;
   const SettingValues now = settings(record, &revision);

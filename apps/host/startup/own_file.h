@@ -6,6 +6,7 @@
 
 #include <filesystem>
 
+#include "apps/control/revision/revision_history.h"
 #include "apps/host/revision/settings.h"
 
 namespace parley {
@@ -27,6 +28,13 @@ class OwnFile {
                                     const revision::Revision* revision) const;
   /// The same with only the edits of directories and certificates.
   revision::NodeSettings with_edited_paths(revision::NodeSettings record) const;
+  /// Whether its settings have changed since the node last read it, back to those of an earlier
+  /// revision. Such a file is an old copy, and not an edit.
+  bool is_old_copy(const revision::NodeSettings& record, const revision::Revision& revision,
+                   const std::vector<revision::PastRevision>& history) const;
+  /// The record after a start from an old copy.
+  revision::NodeSettings without_edits(revision::NodeSettings record,
+                                       const revision::Revision& revision) const;
   /// The record once the node runs this revision.
   revision::NodeSettings following(revision::NodeSettings record,
                                    const revision::Revision& revision) const;

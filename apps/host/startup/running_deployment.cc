@@ -151,7 +151,13 @@ Result<std::optional<OpenedDeployment>> RunningDeployment::open_stored_version(
   if (!revision) return revision.error();
   offered_.revision = *revision;
   const OwnFile file{path()};
-  const std::optional<NodeSettings> record = first_node_settings(directories_);
+  std::optional<NodeSettings> record = first_node_settings(directories_);
+  if (record && *revision != nullptr &&
+      file.is_old_copy(*record, **revision, revision::read_history(directories_.front()))) {
+    log_warning(first_node_, path().string() + " has the settings of an earlier revision, which " +
+                                 "this node ignores; see `parley plan`, or `parley config get`");
+    record = file.without_edits(*record, **revision);
+  }
   std::vector<NodeSettings> choices{record ? file.with_edits(*record, revision->get())
                                            : file.first_record(revision->get(), nodes)};
   offered_.settings = choices.front();

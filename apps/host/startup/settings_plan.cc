@@ -3,6 +3,7 @@
 
 #include <chrono>
 
+#include "apps/host/deployment/address.h"
 #include "apps/host/keys/secrets.h"
 #include "apps/host/revision/change_view.h"
 #include "apps/host/revision/document.h"
@@ -53,7 +54,27 @@ PrincipalSet SettingsPlan::nodes_of_earlier_release() const {
   return nodes;
 }
 
+/// The nodes that a change removes take part in it until its last step.
+Status SettingsPlan::check_stays_reachable() const {
+  const auto is_loopback = [](const std::string& value) {
+    return has_loopback_host(revision::value_of_setting(value).value_or(TomlValue{}).text);
+  };
+  PrincipalSet moving;
+  PrincipalSet remote;
+  (survey_.live & current_.present()).for_each([&](PrincipalId node) {
+    const std::string key = "principals." + current_.nodes[node.value].name + ".address";
+    if (!base_.contains(key) || is_loopback(base_.at(key))) return;
+    (is_loopback(setting_in(wanted_, key)) ? moving : remote).insert(node);
+  });
+  if (moving.empty() || remote.empty()) return {};
+  return Error{ErrorCode::Configuration,
+               current_.names_of(moving) + " would move to a loopback address, which " +
+                   current_.names_of(remote) +
+                   " cannot reach; remove the nodes on other machines in a change of their own"};
+}
+
 Status SettingsPlan::prepare(const OwnFile& own) {
+  if (Status reachable = check_stays_reachable(); !reachable) return reachable;
   if (nodes_of_earlier_release().empty()) {
     applied_ = current_.applied.value_or(revision::AppliedSettings{});
     if (Status chosen = choose_password(own); !chosen) return chosen;
@@ -70,6 +91,7 @@ Status SettingsPlan::prepare(const OwnFile& own) {
     if (is_taken_by_all(key, record_.values, wanted_)) changed_.insert(key);
   }
   if (!applied_) return {};
+  override_own_passwords();
   // Revisions of release 0.3.0 have not recorded these changes.
   for (const auto& [key, value] : wanted_) {
     const bool names_instances = revision::scope_of_setting(key) == SettingScope::Reference;
@@ -99,15 +121,28 @@ Status SettingsPlan::choose_password(const OwnFile& own) {
                         last_read != setting_in(record_.values, password_setting) &&
                         verifies_password(last_read, *password);
     wanted_[password_setting] = running;
+    if (is_same && !password) password_problem_ = password.error().message;
     if (is_same || ignores_password_ || request_.is_rollback) return {};
   }
   if (!password) return password.error();
   const Result<std::string> verifier = make_password_verifier(*password);
   if (!verifier) return verifier.error();
   wanted_[password_setting] = *verifier;
-  needs_revision_ = !running.empty() ||
-                    !verifies_password(setting_in(record_.first, password_setting), *password);
+  changes_password_ = !running.empty() ||
+                      !verifies_password(setting_in(record_.first, password_setting), *password);
   return {};
+}
+
+/// A node may keep other settings of its own, but no apply leaves it another password, or none.
+void SettingsPlan::override_own_passwords() {
+  if (current_.number == 0 || !wanted_.contains(password_setting)) return;
+  for (const auto& [node, facts] : survey_.local) {
+    if (!facts.own_settings.contains(password_setting)) continue;
+    changed_.insert(password_setting);
+    if (setting_in(facts.own_settings, revision::auth_file_setting) == revision::unset_setting)
+      changed_.insert(revision::auth_file_setting);
+    needs_revision_ = true;
+  }
 }
 
 void SettingsPlan::warn_of_scopes(std::vector<std::string>& warnings) const {
@@ -128,6 +163,8 @@ void SettingsPlan::describe(revision::ChangePlan& plan) const {
     plan.warnings.emplace_back(
         "the password file on this host is older than the cluster's password, which stays");
   }
+  if (!password_problem_.empty())
+    plan.warnings.push_back("the cluster's password stays, because " + password_problem_);
   const bool is_new = plan.next.number > current_.number;
   revision::Survey remaining = survey_;
   for (auto& [node, facts] : remaining.local) {
@@ -152,8 +189,9 @@ void SettingsPlan::describe(revision::ChangePlan& plan) const {
   running.text = wanted.text;
   std::ranges::copy(revision::differences_between(running, wanted), std::back_inserter(plan.edits));
   if (changed_.contains(password_setting) && wanted_.contains(password_setting)) {
-    plan.edits.emplace_back(base_.contains(password_setting) || needs_revision_
-                                ? "the password changes"
+    plan.edits.emplace_back(changes_password_ ? "the password changes"
+                            : base_.contains(password_setting)
+                                ? "every node takes the cluster's password"
                                 : "every node takes the password of this host");
   }
   if (applied_) return warn_of_scopes(plan.warnings);

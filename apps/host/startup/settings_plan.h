@@ -18,7 +18,7 @@ class SettingsPlan {
   /// Compares the file with the revision. `own` is the file of the node that plans.
   Status prepare(const OwnFile& own);
   /// Whether the nodes would run other settings even if the file equals the applied one.
-  bool needs_revision() const { return needs_revision_; }
+  bool needs_revision() const { return needs_revision_ || changes_password_; }
   /// For the next revision. Nullopt while a node of release 0.3.0 could not decode it.
   const std::optional<revision::AppliedSettings>& applied() const { return applied_; }
   /// Adds the edits and the warnings.
@@ -26,7 +26,9 @@ class SettingsPlan {
 
  private:
   PrincipalSet nodes_of_earlier_release() const;
+  Status check_stays_reachable() const;
   Status choose_password(const OwnFile& own);
+  void override_own_passwords();
   void warn_of_scopes(std::vector<std::string>& warnings) const;
 
   const revision::Revision& current_;
@@ -38,6 +40,8 @@ class SettingsPlan {
   revision::SettingKeys changed_;
   std::optional<revision::AppliedSettings> applied_;
   bool needs_revision_ = false;
+  bool changes_password_ = false;
+  std::string password_problem_;  ///< Why this host's password file was not used.
   bool ignores_password_ = false;
 };
 

@@ -118,6 +118,7 @@ Result<std::unique_ptr<Stores>> Stores::open(const Tables& tables, PrincipalId s
   }
   if (Status opened = stores->open_former_stores(); !opened) return opened.error();
   if (Status placed = stores->place_guard(); !placed) return placed.error();
+  if (Status reset = stores->reset_guard_of_memory(); !reset) return reset.error();
   if (Status erased = stores->erase_deleted(); !erased) return erased.error();
   if (Status removed = stores->remove_unused_stores(); !removed) return removed.error();
   // Machine parts of mechanisms have no store of their own: they use the first.
@@ -200,6 +201,19 @@ Status Stores::place_guard() {
   if (!pins || !is_durable(*place) || record_.guard_store == stores_[*place].use.name) return {};
   record_.guard_store = stores_[*place].use.name;
   return write_cluster_record(local_file(directory_), record_);
+}
+
+/// The guard of objects that have all moved to memory describes logs that this start has lost. It
+/// begins anew with them, or the members would wait for each other after a restart of all nodes.
+Status Stores::reset_guard_of_memory() {
+  const auto guarded = recovery::guarded_objects(*tables_, self_);
+  const auto is_durable = [&](const std::string& store) { return record_.stores.contains(store); };
+  if (guarded.empty() || is_durable(guarded.front()->store.name) ||
+      !is_durable(record_.guard_store))
+    return {};
+  Status erased = erase_log(guard_instance, *place_of(guard_instance));
+  erased_.erase(guard_instance);
+  return erased;
 }
 
 /// There is a log to copy only if the node has just opened its first durable store.

@@ -78,6 +78,7 @@ class Stores {
   Status open_former_stores();
   Status remove_unused_stores();
   Status place_guard();
+  Status reset_guard_of_memory();
   Status move_guard_log(std::size_t to);
   Status erase_log(InstanceId instance, std::size_t place);
   Result<std::unique_ptr<Store>> open_checked(const StoreFactory& factory, const PluginUse& use);

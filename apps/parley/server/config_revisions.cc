@@ -9,6 +9,7 @@
 #include "apps/host/os/replace_file.h"
 #include "apps/host/revision/base_comment.h"
 #include "apps/host/revision/document.h"
+#include "apps/host/revision/settings.h"
 #include "apps/host/startup/failure.h"
 #include "apps/parley/server/change_client.h"
 #include "apps/text/json_writer.h"
@@ -58,7 +59,11 @@ int get_revision(const RevisionOptions& options) {
   const auto found = find_revision(*history, options.number.value_or(current));
   if (!found) return fail(found.error());
   const revision::DocumentFiles files = revision::files_of(found->content);
-  const std::string text = revision::with_base(files.text, current);
+  const Result<std::string> local = read_text_file(options.deployment, revision::revision_size_max);
+  if (!local) return fail(Error{ErrorCode::Io, options.deployment + ": " + local.error().message});
+  const Result<std::string> adapted = revision::with_local_paths(files.text, *local);
+  if (!adapted) return fail(adapted.error());
+  const std::string text = revision::with_base(*adapted, current);
   if (options.output.empty()) {
     fmt::print("{}", text);
     if (!files.sources.empty())

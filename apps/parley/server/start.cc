@@ -93,7 +93,8 @@ class StoreSupervisor {
         return Error{ErrorCode::Configuration,
                      fmt::format("cannot start {} until {} lists it", name, file_.string())};
       }
-      if (!runs_here(deployment_, name)) {
+      // An outdated file has only loopback addresses, and lacks the nodes on other machines.
+      if (entry == nullptr ? !has_data_here(deployment_, name) : !runs_here(deployment_, name)) {
         started_.insert(number);
         continue;
       }

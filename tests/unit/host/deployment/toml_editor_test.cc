@@ -35,6 +35,20 @@ TEST(TomlEditorTest, SettingAKeyKeepsEverythingElse) {
   }
 }
 
+TEST(TomlEditorTest, ErasingAKeyKeepsItsNeighbours) {
+  for (const Edit& edit :
+       std::vector<Edit>{{"[a]\r\nk = [\r\n1] # k\r\nj = 1\r\n", "[a]\r\nj = 1\r\n"},
+                         {"b = 1\na.k = 1", "b = 1\n"},
+                         {"a = { k = 1, j = 1 }", "a = { j = 1 }"},
+                         {"a = { j = 1, k = 1 }", "a = { j = 1 }"},
+                         {"a = { k = 1 }", "a = { }"},
+                         {"b = 1", "b = 1"}}) {
+    TomlEditor editor{edit.before};
+    editor.erase({"a", "k"});
+    EXPECT_EQ(editor.result().ok() ? *editor.result() : "refused", edit.after);
+  }
+}
+
 TEST(TomlEditorTest, AnItemIsAppendedAfterTheLastOne) {
   for (const Edit& edit :
        std::vector<Edit>{{"[[a]]\nk = [\n  1, # one\n]\n", "[[a]]\nk = [\n  1, 2, # one\n]\n"},
