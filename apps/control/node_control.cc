@@ -57,7 +57,7 @@ NodeControl::~NodeControl() = default;
 Status NodeControl::prepare(Boot& boot) {
   if (Status noted = record_new_directory(environment_.directory(), boot); !noted) return noted;
   // The node then tells empty peers that the cluster is not new.
-  if (boot.founding == Founding::ByMajority && boot.loss == DataLoss::Unbounded &&
+  if (boot.founding && boot.founding != Founding::Forced && boot.loss == DataLoss::Unbounded &&
       !revision::read_history_ids(environment_.directory()).empty())
     boot.founding = Founding::Forbidden;
   if (Status noted = health_.emptied().prepare(boot); !noted) return noted;

@@ -57,6 +57,7 @@ enum class Founding : std::uint8_t {
   ByMajority,  ///< A majority of all hosts has answered, and none of them knows of a history.
   Forced,      ///< A majority of the initial members is enough.
   Forbidden,
+  ByAll,  ///< As ByMajority, but every host must have answered.
 };
 
 /// The first input, once: what the stores recovered, per instance; instances

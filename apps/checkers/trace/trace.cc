@@ -65,7 +65,7 @@ std::optional<Founding> read_founding(Reader& in) {
   if (Reader{in}.u8() != boot_founding_mark) return std::nullopt;
   in.u8();
   const std::uint8_t founding = in.u8();
-  if (founding > static_cast<std::uint8_t>(Founding::Forbidden)) in.fail();
+  if (founding > static_cast<std::uint8_t>(Founding::ByAll)) in.fail();
   return static_cast<Founding>(founding);
 }
 

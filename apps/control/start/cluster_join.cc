@@ -56,29 +56,17 @@ ClusterJoin::ClusterJoin(JoinEnvironment& environment, const Deployment& file, P
         "its nodes once without that key";
     return;
   }
-  // A majority of an outdated file may be a minority of the cluster.
-  for (const std::string& name : rule.keyed_nodes) {
-    if (std::ranges::count(file.principals, name, &PrincipalEntry::name) > 0) continue;
-    why_no_founder_ = "it has a key for " + name + ", which its file does not list. Start the " +
-                      "other nodes. If no node has any data, start it once with --force-founding";
-    witnesses_ = peers_;
-    witnesses_needed_ = peers_.size();
-    return;
-  }
-  PrincipalSet earlier;
   for (std::uint32_t i = 0; i < file.principals.size(); ++i) {
     if (std::ranges::count(rule.earlier_nodes, file.principals[i].name) > 0)
-      earlier.insert(PrincipalId{i});
+      earlier_.insert(PrincipalId{i});
   }
   // A cluster that is restored after all earlier nodes have left has no other founders.
-  if (earlier.empty() || !(earlier & local).empty()) return;
+  if (earlier_.empty() || !(earlier_ & local).empty()) return;
   why_no_founder_ =
       "its keys were added to those of an existing deployment. Check that it can reach " +
-      file.principals[earlier.members().back().value].name +
+      file.principals[earlier_.members().back().value].name +
       ". If no node has any data, start it once with --force-founding";
-  // One earlier node that is empty may have lost its disk.
-  witnesses_ = earlier & peers_;
-  witnesses_needed_ = witnesses_.empty() ? 0 : majority(witnesses_.size());
+  earlier_ &= peers_;
 }
 
 Result<std::string> ClusterJoin::attempt() {
@@ -159,7 +147,9 @@ std::string ClusterJoin::why_empty_node_waits(const Hints& hints) const {
     }
   }
   const auto has_data = [](const auto& each) { return may_have_data(each.second); };
-  const bool is_new = !answering.empty() && (answering & witnesses_).size() >= witnesses_needed_;
+  // One earlier node that is empty may have lost its disk.
+  const bool is_new = !answering.empty() && (earlier_.empty() || (answering & earlier_).size() >=
+                                                                     majority(earlier_.size()));
   if (why_no_founder_.empty() || is_new || std::ranges::any_of(hints, has_data) ||
       !has_durable_object())
     return {};

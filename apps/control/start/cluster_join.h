@@ -27,7 +27,6 @@ class JoinEnvironment : public virtual ControlLog {
 struct JoinRule {
   bool forbids_founding = false;
   std::vector<std::string> earlier_nodes{};  ///< They had their keys before this node.
-  std::vector<std::string> keyed_nodes{};    ///< This node has keys for them.
 };
 
 class ClusterJoin {
@@ -66,9 +65,7 @@ class ClusterJoin {
   const std::string& name_;
   FilePath directory_;
   std::string why_no_founder_;  ///< Empty if the node may boot without an answer.
-  /// The cluster is new if so many of these peers answer without data.
-  PrincipalSet witnesses_;
-  std::size_t witnesses_needed_ = 0;
+  PrincipalSet earlier_;        ///< If they are the reason: the peers that had their keys before.
   PrincipalSet peers_;
   bool has_met_cluster_ = false;
   std::string reason_;

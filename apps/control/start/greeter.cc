@@ -139,8 +139,9 @@ std::string Greeter::objection(const Hello& hello) const {
   has_met_revision_ = has_met_revision_ || hello.objects.count == 0;
   has_met_other_file_ = has_met_other_file_ || (hello.objects.count > 0 && differs);
   if (origin_ && hello.objects.count > 0 && hello.objects.digest != *origin_) {
-    return "it started from an edited file without the cluster's revision; unless it restarts by "
-           "itself, restart it while its peers run";
+    return "it started from an edited file without the cluster's revision, or this node has the "
+           "directory of another cluster. Unless it restarts by itself, restart it while its "
+           "peers run, and then see docs/operating/histories.md";
   }
   const bool alike = begins_alike(principals_, hello.principals);
   if (!alike || !begins_alike(objects_, hello.objects)) {

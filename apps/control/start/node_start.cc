@@ -70,8 +70,13 @@ std::optional<std::string> document_in_place_of(const std::optional<ClusterRecor
   return kept && !fits ? std::optional{*kept} : std::nullopt;
 }
 
-Result<Founding> founding_rule(bool allows_founding, bool is_forced) {
-  if (allows_founding) return is_forced ? Founding::Forced : Founding::ByMajority;
+Result<Founding> founding_rule(bool allows_founding, bool is_forced, const Deployment& file,
+                               const std::vector<std::string>& keyed_nodes) {
+  const bool lists_all = std::ranges::all_of(keyed_nodes, [&](const std::string& name) {
+    return std::ranges::count(file.principals, name, &PrincipalEntry::name) > 0;
+  });
+  if (allows_founding && is_forced) return Founding::Forced;
+  if (allows_founding) return lists_all ? Founding::ByMajority : Founding::ByAll;
   if (!is_forced) return Founding::Forbidden;
   return Error{ErrorCode::Configuration,
                "--force-founding: expected a deployment that allows a new cluster, found "

@@ -23,7 +23,10 @@ Status keep_document(const FilePath& directory, const std::string& content);
 std::optional<std::string> document_in_place_of(const std::optional<ClusterRecord>& of_file,
                                                 const FilePath& directory);
 
-Result<Founding> founding_rule(bool allows_founding, bool is_forced);
+/// `keyed_nodes` are those for which the node has keys. If its file omits one, the file may be
+/// outdated, and a majority of its nodes may be a minority of the cluster.
+Result<Founding> founding_rule(bool allows_founding, bool is_forced, const Deployment& file,
+                               const std::vector<std::string>& keyed_nodes);
 
 /// Whether the backends of all objects in the store can fill the gaps between intact records.
 /// Otherwise a damaged store is set aside.

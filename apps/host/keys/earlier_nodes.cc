@@ -62,19 +62,22 @@ std::vector<std::string> earlier_nodes_of(const Deployment& deployment, Principa
   return {std::istream_iterator<std::string>{in}, {}};
 }
 
-std::vector<std::string> keyed_nodes_of(const Deployment& deployment, PrincipalId node) {
+std::vector<std::string> keyed_nodes_of(const Deployment& deployment,
+                                        const std::vector<PrincipalId>& nodes) {
   constexpr std::string_view pair_prefix = "pair_";
-  std::vector<std::string> names;
-  std::error_code error;
-  std::filesystem::recursive_directory_iterator entry{
-      earlier_nodes_file(deployment, node).parent_path(), error};
-  for (; !error && entry != std::filesystem::end(entry); entry.increment(error)) {
-    const std::string stem = entry->path().stem();
-    if (entry->path().extension() == ".public") names.push_back(stem);
-    if (entry->path().extension() == ".secret" && stem.starts_with(pair_prefix))
-      names.push_back(stem.substr(pair_prefix.size()));
+  std::set<std::string> names;
+  for (const PrincipalId node : nodes) {
+    std::error_code error;
+    std::filesystem::recursive_directory_iterator entry{
+        earlier_nodes_file(deployment, node).parent_path(), error};
+    for (; !error && entry != std::filesystem::end(entry); entry.increment(error)) {
+      const std::string stem = entry->path().stem();
+      if (entry->path().extension() == ".public") names.insert(stem);
+      if (entry->path().extension() == ".secret" && stem.starts_with(pair_prefix))
+        names.insert(stem.substr(pair_prefix.size()));
+    }
   }
-  return names;
+  return {names.begin(), names.end()};
 }
 
 }  // namespace parley

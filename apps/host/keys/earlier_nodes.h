@@ -18,7 +18,8 @@ PrincipalSet existing_nodes(const Deployment& deployment);
 Status record_earlier_nodes(const Deployment& deployment, const PrincipalSet& earlier);
 /// None for a founder.
 std::vector<std::string> earlier_nodes_of(const Deployment& deployment, PrincipalId node);
-/// The names for which the node's folder has a key, whether or not the deployment lists them.
-std::vector<std::string> keyed_nodes_of(const Deployment& deployment, PrincipalId node);
+/// The names for which these nodes' folders have a key, whether or not the deployment lists them.
+std::vector<std::string> keyed_nodes_of(const Deployment& deployment,
+                                        const std::vector<PrincipalId>& nodes);
 
 }  // namespace parley

@@ -12,6 +12,7 @@
 #include "apps/control/start/node_start.h"
 #include "apps/host/code/watchdog.h"
 #include "apps/host/guards/refinement_guard.h"
+#include "apps/host/keys/earlier_nodes.h"
 #include "apps/host/node/node_runtime.h"
 #include "apps/host/node/process_follower.h"
 #include "apps/host/os/log.h"
@@ -152,8 +153,9 @@ Host::Host(std::unique_ptr<State> state) : state_(std::move(state)) {}
 Host::~Host() = default;
 
 Result<std::unique_ptr<Host>> Host::open(HostOptions options) {
-  const Result<Founding> founding =
-      founding_rule(options.tables->deployment.allow_founding, options.forces_founding);
+  const Deployment& file = options.tables->deployment;
+  const Result<Founding> founding = founding_rule(file.allow_founding, options.forces_founding,
+                                                  file, keyed_nodes_of(file, options.nodes));
   if (!founding) return founding.error();
   if (options.owns_process) {
     raise_descriptor_limit();

@@ -28,8 +28,7 @@ class JoiningHost final : private JoinEnvironment, private HostLog {
   Status run(PrincipalId node, const PrincipalSet& local) {
     JoinRule rule;
     if (options_.owns_process && !options_.forces_founding)
-      rule = {!own_.deployment.allow_founding, earlier_nodes_of(own_.deployment, node),
-              keyed_nodes_of(own_.deployment, node)};
+      rule = {!own_.deployment.allow_founding, earlier_nodes_of(own_.deployment, node)};
     ClusterJoin join{
         *this, own_.deployment, node, local, local_file(own_.deployment.data_dir) / self_.name,
         rule};

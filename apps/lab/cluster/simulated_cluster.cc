@@ -86,7 +86,13 @@ std::unique_ptr<SimulatedNode> SimulatedCluster::make_node(PrincipalId node, Cho
 std::optional<Founding> SimulatedCluster::founding_of(PrincipalId node) {
   const SimulatedMachine& host = machine(node);
   if (host.lacks_history_ids) return std::nullopt;
-  return *founding_rule(!host.forbids_founding, host.forces_founding && !host.forbids_founding);
+  // Every host has got the keys for the nodes that were added so far.
+  std::vector<std::string> keyed_nodes;
+  for (PrincipalId each{0}; each.value < tables_.nodes_count(); ++each.value) {
+    if (!machine(each).earlier_nodes.empty()) keyed_nodes.push_back(tables_.name_of(each));
+  }
+  return *founding_rule(!host.forbids_founding, host.forces_founding && !host.forbids_founding,
+                        tables_of(node).deployment, keyed_nodes);
 }
 
 bool SimulatedCluster::prepare(PrincipalId node, Boot& boot) {

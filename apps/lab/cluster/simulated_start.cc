@@ -44,14 +44,8 @@ Result<std::string> SimulatedStart::join() {
     const Result<PrincipalId> self = own_number(file_.tables->deployment);
     if (!self) return std::string{};  // A node that is being removed is no longer in the file.
     JoinEnvironment& environment = *this;
-    JoinRule rule{machine.forbids_founding, machine.earlier_nodes};
-    // Every host has got the keys for the nodes that were added so far.
-    for (PrincipalId each{0}; each.value < cluster_.tables().nodes_count(); ++each.value) {
-      if (!cluster_.machine(each).earlier_nodes.empty())
-        rule.keyed_nodes.push_back(cluster_.tables().name_of(each));
-    }
     join_.emplace(environment, file_.tables->deployment, *self, PrincipalSet{*self},
-                  machine.directory(), rule);
+                  machine.directory(), JoinRule{machine.forbids_founding, machine.earlier_nodes});
   }
   Result<std::string> waiting = join_->attempt();
   // The store is not among the files, but goes wherever its directory is moved.

@@ -118,7 +118,7 @@ void HistoryExchange::add_objects(std::span<const ObjectView> objects, bool is_r
   // allow_founding = false forbids a new cluster, not a new object in an existing one.
   const bool is_change = is_running || tables_->deployment.revision > 0;
   const Founding founding =
-      is_change && founding_ == Founding::Forbidden ? Founding::ByMajority : founding_;
+      is_change && founding_ != Founding::Forced ? Founding::ByMajority : founding_;
   const auto is_empty = [](const auto& stored) { return stored.second.stage == Stage::Empty; };
   const auto is_older_data = [&](const ObjectView& view) {
     return view.had_records && !stored_.contains(view.route->id);

@@ -106,7 +106,7 @@ class ObjectHistory {
   PrincipalSet missing_witnesses_;
   bool is_unknown_ = true;        ///< No peer reports a history.
   std::uint64_t idle_ticks_ = 0;  ///< Since the state last changed.
-  bool needs_all_founders_ = false;
+  bool needs_all_founders_ = setting_.founding == Founding::ByAll;
   bool yields_ = false;
   bool awaits_founders_ = false;
 };

@@ -194,6 +194,21 @@ TEST(UnmountedVolumeTest, AMajorityOfDirectoriesIsAcceptedBackAfterEmptyStarts) 
   }
 }
 
+TEST(UnmountedVolumeTest, AMajorityOfAFileThatOmitsANodeWithKeysFoundsNoStore) {
+  Cluster cluster{"journal"};
+  for (const char* node : {"r2", "r3"}) {
+    const fs::path keys = cluster.data_of(node).parent_path() / "keys" / node;
+    ASSERT_TRUE(std::ofstream{keys / "pair_r4.secret"} << "of a node that was added later");
+    cluster.start(node);
+  }
+  ASSERT_TRUE(eventually([&] {
+    return cluster.get("r2", "/readyz").body.find("3 of 3 nodes, and has none from r1.") !=
+           std::string::npos;
+  }));
+  cluster.start("r1");
+  EXPECT_EQ(cluster.ask("r2", {"SET", "key", "value"}).text, "OK");
+}
+
 // Goal: the same record rots on every node, so only their memory can repair it. The log is too
 // large for the host's own copy, so each backend has to write a checkpoint.
 TEST(ScrubTest, RunningNodesRewriteTheirDamagedStores) {
@@ -341,7 +356,7 @@ TEST(ConflictTest, TheSurvivorOfAReplacedMajorityKeepsItsDataAndSaysWhatToDo) {
     fs::remove_all(cluster.data_of(node));
     cluster.start_from(in_service, node);
   }
-  EXPECT_TRUE(cluster.logs("r2", "forbids a new cluster"));
+  for (const char* node : {"r2", "r3"}) EXPECT_TRUE(cluster.logs(node, "forbids a new cluster"));
   cluster.stop_all();
 
   cluster.start("r2");

@@ -97,15 +97,6 @@ TEST_F(ClusterJoinTest, ALaterNodeNeedsAPeerWithDataOrAMajorityOfTheEarlierNodes
   EXPECT_TRUE(boots(later));
 }
 
-TEST_F(ClusterJoinTest, AFileThatOmitsNodesWithKeysFoundsOnlyIfAllOfItsNodesAreEmpty) {
-  const JoinRule outdated{.keyed_nodes = {"r1", "r2", "r4"}};
-  answer(r2, 0, 0);
-  EXPECT_TRUE(boots({.keyed_nodes = {"r1", "r2"}}));
-  EXPECT_FALSE(boots(outdated));
-  answer(r1, 0, 0);
-  EXPECT_TRUE(boots(outdated));
-}
-
 TEST_F(ClusterJoinTest, AnEmptyNodeTakesTheDocumentOfPeersThatHaveDataAndWouldRefuseItsFile) {
   const auto document = [&](std::uint64_t history, bool differs) {
     answer(r1, 0, history);
