@@ -79,7 +79,7 @@ Electorate first_voters(const Deployment& deployment, const ObjectReports& repor
   return electorate;
 }
 
-bool has_majority(const PrincipalSet& members, const PrincipalSet& nodes) {
+bool hold_majority(const PrincipalSet& members, const PrincipalSet& nodes) {
   return (members & nodes).size() >= majority(members.size());
 }
 
@@ -141,16 +141,24 @@ InstanceId founding_instance(const Deployment& deployment) {
 bool may_change_members(InstanceId object, const PrincipalSet& members,
                         const FirstDecision& known) {
   const PrincipalSet level = nodes_reporting(known.reports, object, members);
-  return has_majority(members, level & known.undecided) ||
-         has_majority(members, level & known.decided);
+  return hold_majority(members, level & known.undecided) ||
+         hold_majority(members, level & known.decided);
 }
 
 bool may_replace_voters(const Deployment& deployment, const FirstDecision& known) {
   const ObjectEntry* const earliest = founding_object(deployment, false);
+  if (earliest == nullptr) return true;
+  const PrincipalSet retired = known.undecided - known.outdated;
+  const auto is_earlier = [&](const ProgramEntry& each) {
+    return each.instance < earliest->instance;
+  };
+  if (std::ranges::any_of(deployment.programs, is_earlier) &&
+      !hold_majority(founding_hosts(deployment), retired))
+    return false;
   if (earliest == founding_object(deployment)) return true;
   const PrincipalSet members = reported_members(*earliest, known.reports);
-  const PrincipalSet level = nodes_reporting(known.reports, earliest->instance, members);
-  return has_majority(members, (level & known.undecided) - known.outdated);
+  return hold_majority(members,
+                       nodes_reporting(known.reports, earliest->instance, members) & retired);
 }
 
 }  // namespace parley::revision

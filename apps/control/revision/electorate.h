@@ -58,8 +58,9 @@ struct FirstDecision {
 /// earlier members have chosen must not be lost with them, so a majority must have logged exactly
 /// these members, and must either know the decision or have accepted nothing.
 bool may_change_members(InstanceId object, const PrincipalSet& members, const FirstDecision& known);
-/// Whether the gateways may propose a first revision. A reload may have added their object, so the
-/// members that voted until then must have accepted nothing, and must know that they vote no more.
+/// Whether the voters may begin a ballot for the first revision. A reload may have added their
+/// object, so a majority of those that voted until then must have accepted nothing, and must know
+/// the object.
 bool may_replace_voters(const Deployment& deployment, const FirstDecision& known);
 
 }  // namespace parley::revision

@@ -395,11 +395,10 @@ void Reconciler::begin_submission(const Revision& next, const PrincipalSet& chec
     refusal = {ErrorCode::Unavailable, "this node is proposing another change; repeat the command"};
   } else if (next.version != (stored_ == nullptr ? 0 : stored_->version) + 1) {
     refusal = lost_to_another_version();
-  } else if (stored_ == nullptr &&
-             !may_replace_voters(deployment(), peers_.first_decision(heard()))) {
+  } else if (!may_begin_ballot()) {
     refusal = {ErrorCode::Unavailable,
-               "nothing was changed: the first apply needs a majority of the first object's "
-               "members to run the Byzantine object's file, and to be deciding on no other change"};
+               "nothing was changed: the first apply needs a majority of the first instance's "
+               "nodes to have the later objects, and to be deciding on no other change"};
   } else if (next.safeguards && !next.safeguards->kept.empty() && !next.histories) {
     refusal = {ErrorCode::Unavailable, "a node has gone silent since the plan; repeat the command"};
   }
@@ -442,12 +441,20 @@ void Reconciler::end_submission(const Status& status) {
   done(status);
 }
 
+bool Reconciler::may_begin_ballot() const {
+  if (registry_.version() > 0) return true;
+  FirstDecision known = peers_.first_decision(heard());
+  // The ballot itself finds what its voters have accepted.
+  known.undecided |= electorate().voters & heard() & peers_.at_version(0);
+  return may_replace_voters(deployment(), known);
+}
+
 /// The random pause keeps rival proposers from interrupting each other for ever.
 void Reconciler::propose(Bytes value) {
   if (registry_.decided() != stored_) return;
   const std::uint64_t nonce = service_.driver().draw_number();
   if (!registry_.is_proposing()) {
-    if (now() < propose_at_) return;
+    if (now() < propose_at_ || !may_begin_ballot()) return;
     registry_.propose(std::move(value), nonce, electorate());
   }
   propose_at_ = now() + static_cast<int>(nonce % idle_ticks + 2) * options_.tick;

@@ -119,6 +119,7 @@ class Reconciler {
   void begin_submission(const Revision& next, const PrincipalSet& checkers, Done done);
   void continue_submission();
   void end_submission(const Status& status);
+  bool may_begin_ballot() const;
   void propose(Bytes value);
   void coordinate();
   std::optional<Revision> next_version() const;

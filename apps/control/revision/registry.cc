@@ -20,9 +20,14 @@ void Registry::propose(Bytes value, std::uint64_t nonce, const Electorate& elect
   retry(electorate);
 }
 
+bool Registry::has_majority(const Electorate& electorate) const {
+  const PrincipalSet counted = electorate.voters - electorate.dissenting;
+  return (attempt_->answered & counted).size() >= majority(electorate.voters.size());
+}
+
 bool Registry::has_quorum(const Electorate& electorate) const {
   const PrincipalSet counted = electorate.voters - electorate.dissenting;
-  return (attempt_->answered & counted).size() >= majority(electorate.voters.size()) &&
+  return has_majority(electorate) &&
          (attempt_->retries > patient_retries ||
           attempt_->answered.includes((counted & electorate.live) - electorate.abstaining));
 }
@@ -31,7 +36,7 @@ void Registry::retry(const Electorate& electorate) {
   if (!attempt_) return;
   if (attempt_->voters != electorate.voters || attempt_->basis != electorate.basis)
     return abandon();
-  ++attempt_->retries;
+  if (has_majority(electorate)) ++attempt_->retries;
   if (has_quorum(electorate)) {
     if (attempt_->is_prepared) {
       if (learn(attempt_->value)) electorate.live.for_each([&](PrincipalId node) { inform(node); });
@@ -39,6 +44,7 @@ void Registry::retry(const Electorate& electorate) {
     }
     attempt_->is_prepared = true;
     attempt_->answered.clear();
+    attempt_->retries = 0;
   }
   RegistryMessage request{MessageKind::Prepare, version(), attempt_->ballot, {0, attempt_->basis}};
   if (attempt_->is_prepared) {

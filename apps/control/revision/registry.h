@@ -22,7 +22,8 @@ class Registry {
     Outbox messages{};                     ///< Some are for this node.
   };
 
-  /// After so many retries, a ballot no longer waits for a voter that can send but not receive.
+  /// A phase that has a majority waits for so many retries. A voter may be able to send, but not to
+  /// receive.
   static constexpr unsigned patient_retries = 30;
 
   explicit Registry(RegistryState stored);
@@ -60,6 +61,7 @@ class Registry {
   void on_request(PrincipalId from, const RegistryMessage& message);
   void on_answer(PrincipalId from, const RegistryMessage& message, const Electorate& electorate);
   void on_decided(PrincipalId from, const Bytes& value, const Electorate& electorate);
+  bool has_majority(const Electorate& electorate) const;
   bool has_quorum(const Electorate& electorate) const;
   bool learn(Bytes value);
 

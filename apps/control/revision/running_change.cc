@@ -71,7 +71,9 @@ Result<ChangePlan> supersede_change(
   };
   if (!current.is_abandonable() && std::ranges::none_of(plan->next.steps, deletes_source))
     return refuse_in_use();
-  const std::string notice = "it abandons " + name + ", which is stuck at: " + current.step()->text;
+  std::string notice = "it abandons " + name + ", which is stuck at: " + current.step()->text;
+  if (!current.is_abandonable())
+    notice += ". Cancelling will not bring " + successor->name + " back";
   plan->warnings.push_back(notice);
   plan->losses.push_back(notice);
   return plan;
