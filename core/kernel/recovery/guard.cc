@@ -380,6 +380,8 @@ bool RecoveryGuard::lacks_sources() const {
   }
   bool lacks = false;
   for (const Guarded& each : objects_) {
+    // A master may rebuild its object from one member. If it runs here too, it is judged instead.
+    if (each.master && find(*each.master) == nullptr) return false;
     if (each.master || each.policy != OnDataLoss::Recover) continue;
     for (const auto& [peer, views] : their_members_) {
       const auto view = views.find(each.route->id);
