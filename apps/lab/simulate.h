@@ -46,7 +46,7 @@ enum class OperatorMutation : std::uint8_t {
   AnyNodeFounds,
   AsksOnlyKnownPeers,
   IgnoresBackupCluster,
-  EarlierGuard,  ///< HistoryCheck::has_earlier_rules. Only for runs that apply no files.
+  EarlierGuard,  ///< HistoryCheck::has_earlier_rules, which UnguardedRevision includes.
 };
 
 struct SimulateOptions {

@@ -193,7 +193,8 @@ Result<std::shared_ptr<const Simulator>> Simulator::make(const Deployment& deplo
       recorded.empty() ? plain
                        : make_lab_tables(*simulated, catalogue, hash, recording_engines(recorded));
   if (!tables) return tables.error();
-  if (options.operator_mutation == OperatorMutation::EarlierGuard)
+  if (options.operator_mutation == OperatorMutation::EarlierGuard ||
+      options.operator_mutation == OperatorMutation::UnguardedRevision)
     tables = tables_with_earlier_guard(**tables, *tables);
   const std::shared_ptr<Simulator> simulator{new Simulator(*tables, options, std::move(programs))};
   simulator->plain_tables_ = *plain;

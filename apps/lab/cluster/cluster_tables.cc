@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lab/cluster/cluster_tables.h"
 
+#include "apps/lab/replay/earlier_release.h"
 #include "apps/lab/world/durable_events.h"
 #include "apps/service/handover/handover_object.h"
 
@@ -81,10 +82,12 @@ Result<DeploymentVersion> ClusterTables::cached(
 
 Result<DeploymentVersion> ClusterTables::build(const revision::Contents& contents,
                                                std::size_t settings) {
-  const auto tables =
+  Result<std::shared_ptr<const Tables>> tables =
       make_lab_tables(contents.deployment, *catalogues_.emplace_back(contents.catalogue),
                       first().hash, recording_engines(sources_.recorded));
   if (!tables) return tables.error();
+  if (first().make_history_check != (*tables)->make_history_check)
+    tables = tables_with_earlier_guard(**tables, *tables);
   for (const std::shared_ptr<const Object>& initial : (*tables)->objects) {
     // No machine has cloned the initial state yet.
     if (const auto object =

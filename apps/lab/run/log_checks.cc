@@ -36,17 +36,21 @@ class LogChecks final : public Workload {
       if (loss.found == DataLoss::None && loss.redundancy == Redundancy::Exceeded)
         checks_refinement_ = false;
     }
-    // The cluster was founded from another file, so the check has missed its events.
-    if (on_other_file_.contains(node) && !output.decides.empty()) checks_refinement_ = false;
+    // The check has missed the events of an instance that was founded from another file.
+    for (const NodeOutput::Decided& decided : output.decides) {
+      if (on_other_file_.contains(node) && unwatched_.insert(decided.instance).second)
+        ++run_.notes["refinement_skipped_for_other_file"];
+    }
     if (!checks_refinement_ || on_other_file_.contains(node) || run_.storage.must_refuse(node))
       return;
-    for (const NodeOutput::Noted& noted : output.notes) {
+    std::vector<NodeOutput::Noted> notes = output.notes;
+    std::erase_if(notes, [&](const auto& noted) { return unwatched_.contains(noted.instance); });
+    for (const NodeOutput::Noted& noted : notes) {
       if (refinement_.of(noted.instance) != nullptr) ++run_.covered.backend_events;
     }
     refinement_.on_decides(output.decides);
-    run_.violate(run_.storage.losses().contains(node)
-                     ? refinement_.on_notes(node, run_.storage.credible(node, output.notes))
-                     : refinement_.on_notes(node, output.notes));
+    if (run_.storage.losses().contains(node)) notes = run_.storage.credible(node, std::move(notes));
+    run_.violate(refinement_.on_notes(node, notes));
   }
 
   void on_forged(PrincipalId node) override {
@@ -118,6 +122,7 @@ class LogChecks final : public Workload {
   std::set<std::pair<PrincipalId, InstanceId>> compared_;
   std::set<std::pair<PrincipalId, InstanceId>> copies_;
   PrincipalSet on_other_file_;  ///< Their instance numbers stand for other backends or members.
+  std::set<InstanceId> unwatched_;
   std::uint64_t comparisons_ = 0;
 };
 
