@@ -1,12 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/deployment/toml_editor.h"
 
+#include <fcntl.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
 #include <algorithm>
+#include <cerrno>
+#include <cstdlib>
+#include <cstring>
 
-#include "apps/host/os/replace_file.h"
+#include "apps/host/os/durable_file.h"
 
 namespace parley {
 namespace {
@@ -160,13 +164,19 @@ Status rewrite_file(const std::filesystem::path& file, const std::string& text) 
   const std::filesystem::path real = std::filesystem::canonical(file, error);
   struct stat facts {};
   if (error || ::stat(real.c_str(), &facts) != 0) return Error{ErrorCode::Io, "it is gone"};
-  // replace_file writes to this name first, and keeps the mode and owner that it finds there.
-  const std::filesystem::path aside = real.string() + ".new";
-  std::filesystem::copy_file(real, aside, std::filesystem::copy_options::overwrite_existing, error);
-  if (error) return Error{ErrorCode::Io, error.message()};
-  Status written = ::chown(aside.c_str(), facts.st_uid, facts.st_gid) == 0
-                       ? replace_file(real, view_of(text))
-                       : Error{ErrorCode::Io, "its owner would change"};
+  std::string aside = real.string() + ".XXXXXX";
+  const int fd = ::mkostemp(aside.data(), O_CLOEXEC);
+  if (fd < 0) return Error{ErrorCode::Io, std::strerror(errno)};
+  Status written;
+  if (::fchown(fd, facts.st_uid, facts.st_gid) != 0) {
+    written = Error{ErrorCode::Io, "its owner would change"};
+  } else if (::fchmod(fd, facts.st_mode & ALLPERMS) != 0 ||
+             ::write(fd, text.data(), text.size()) != std::ssize(text)) {
+    written = Error{ErrorCode::Io, std::strerror(errno)};
+  } else {
+    written = commit_file(fd, aside, real);
+  }
+  ::close(fd);
   if (!written) std::filesystem::remove(aside, error);
   return written;
 }

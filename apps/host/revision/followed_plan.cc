@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/revision/followed_plan.h"
 
+#include "apps/host/revision/base_comment.h"
 #include "apps/host/revision/settings.h"
 
 namespace parley::revision {
@@ -50,9 +51,12 @@ InstanceNames deletable_names(const FollowedFile& file, const Revision& current)
   return names;
 }
 
+bool moves_to_memory(const ChangePlan& plan, const InstanceRecord& record) {
+  return std::ranges::count(plan.losses, record.name + " is no longer stored on disk") > 0;
+}
+
 bool loses_data(const ChangePlan& plan, const InstanceRecord& record) {
-  return plan.next.instance(record.id) == nullptr ||
-         std::ranges::count(plan.losses, record.name + " is no longer stored on disk") > 0 ||
+  return plan.next.instance(record.id) == nullptr || moves_to_memory(plan, record) ||
          std::ranges::any_of(plan.next.steps, [&](const PlanStep& step) {
            return step.kind == StepKind::Delete && step.instance == record.id;
          });
@@ -119,11 +123,14 @@ ChangePlanner planner_for(std::shared_ptr<const FollowedFile> file, RevisionSour
     (current.nodes_in(NodeStage::Joined) - survey.live).for_each([&](PrincipalId node) {
       without.push_back(current.nodes[node.value].name);
     });
+    const auto base = base_of(file->files.text);
+    if (!base) return base.error();
     const auto plan_files = [&](const DocumentFiles& files, const InstanceNames& deletes) {
       return source.planner_for(
           {.change = {.content = content_of(files), .deletes = deletes, .without = without},
            .password = file->password,
-           .user = "parley run --follow"})(current, survey, read);
+           .user = "parley run --follow",
+           .base = is_made_of(current, *file) ? std::nullopt : *base})(current, survey, read);
     };
     Result<ChangePlan> plan = plan_files(file->files, file->deletes);
     // This plan only shows what would be lost, and is never submitted.
@@ -134,6 +141,13 @@ ChangePlanner planner_for(std::shared_ptr<const FollowedFile> file, RevisionSour
     if (!unrestrained || !unrestrained->is_new) return unrestrained;
     if (const auto files = without_losses(*file, current, *unrestrained, *kept))
       plan = plan_files(*files, file->deletes);
+    // An Oracle has no table that could be kept.
+    for (const InstanceRecord& record : current.instances) {
+      if (plan && moves_to_memory(*plan, record) &&
+          std::ranges::count(file->deletes, record.name) == 0)
+        return Error{ErrorCode::Configuration,
+                     record.name + " would no longer be stored on disk; permit that with --delete"};
+    }
     if (!plan || !repeats_abandoned_change(current, plan->next, *file)) return plan;
     return Error{ErrorCode::Configuration, "revision " + std::to_string(current.number) +
                                                " was abandoned: " + current.failure};

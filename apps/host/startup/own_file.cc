@@ -72,11 +72,20 @@ NodeSettings OwnFile::with_edits(NodeSettings record, const revision::Revision* 
   return record;
 }
 
+bool OwnFile::is_missing(const std::string& key) const {
+  const auto value = revision::value_of_setting(revision::setting_in(values_, key));
+  std::error_code ignored;
+  return value &&
+         !std::filesystem::exists(configured_path(path_, *value).value_or(value->text), ignored);
+}
+
 NodeSettings OwnFile::with_edited_paths(NodeSettings record) const {
   if (values_.empty()) return record;
   SettingValues now = record.file;
   for (const std::string& key : revision::differing_settings(record.file, values_)) {
-    if (revision::scope_of_setting(key) >= SettingScope::Certificate)
+    const SettingScope scope = revision::scope_of_setting(key);
+    const bool must_exist = scope == SettingScope::Certificate || key == "keys.directory";
+    if (scope >= SettingScope::Certificate && !(must_exist && is_missing(key)))
       revision::copy_setting(now, values_, key);
   }
   record.take_edits(now);
@@ -96,7 +105,13 @@ bool OwnFile::is_old_copy(const NodeSettings& record, const revision::Revision& 
            has_settings(revision::settings_of(
                revision::tree_of_file(revision::files_of(past.content).text)));
   };
+  // A node that cannot listen has no other way to get a correction.
+  const auto is_listener = [](const std::string& key) {
+    return key == revision::password_setting ||
+           (key.starts_with("principals.") && !key.ends_with(".address"));
+  };
   return revision.applied && !has_settings(record.file) &&
+         !std::ranges::all_of(revision::differing_settings(values_, record.file), is_listener) &&
          !has_settings(applied_settings(revision)) && std::ranges::any_of(history, is_copied);
 }
 

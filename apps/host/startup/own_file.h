@@ -26,7 +26,7 @@ class OwnFile {
   /// The record after a start or a reload. `revision` may be null.
   revision::NodeSettings with_edits(revision::NodeSettings record,
                                     const revision::Revision* revision) const;
-  /// The same with only the edits of directories and certificates.
+  /// The same with only the edits of directories and certificates, except those that are missing.
   revision::NodeSettings with_edited_paths(revision::NodeSettings record) const;
   /// Whether its settings have changed since the node last read it, back to those of an earlier
   /// revision. Such a file is an old copy, and not an edit.
@@ -43,6 +43,9 @@ class OwnFile {
                                       const std::vector<std::string>& nodes) const;
 
  private:
+  /// Whether the key is set to a path that does not exist.
+  bool is_missing(const std::string& key) const;
+
   std::filesystem::path path_;
   std::string text_;
   revision::SettingValues values_;

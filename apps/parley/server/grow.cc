@@ -196,9 +196,10 @@ class GrowCommand {
       if (plan_.local || nodes_here_.contains(node.name)) continue;
       const bool is_first = !std::exchange(has_heading, true);
       if (is_first) fmt::print("\nGive the running nodes the keys for the new ones:\n");
-      // The host that applies the file needs the file too.
-      print_bundle_step(folder_, node, is_first && !applies_here ? "" : relative_keys(deployment),
-                        "");
+      // The host that applies the file needs it too. The bundle's password may be outdated.
+      std::vector<std::string> parts{relative_keys(deployment)};
+      if (is_first && !applies_here) parts.push_back(file_.filename());
+      print_bundle_step(folder_, node, parts, "");
     }
     fmt::print(
         "\nThen apply the file while the store runs. `parley plan` shows the changes.\n\n  {}\n",

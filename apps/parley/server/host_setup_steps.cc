@@ -30,12 +30,13 @@ std::string command_at(const StarterNode& node, const std::string& command) {
 }
 
 void print_bundle_step(const std::filesystem::path& folder, const StarterNode& node,
-                       const std::string& part, const std::string& then) {
+                       const std::vector<std::string>& parts, const std::string& then) {
+  std::string members;
+  for (const std::string& part : parts) members += ' ' + shell_word(part);
   // The "./" keeps scp from taking a path for an option or a host.
   const std::filesystem::path bundle = "." / folder / bundle_directory / (node.name + ".tar");
-  const std::string unpack =
-      fmt::format("sudo tar -C /etc/parley -xf {0}.tar{1} && rm {0}.tar{2}", node.name,
-                  part.empty() ? "" : ' ' + shell_word(part), then.empty() ? "" : " && " + then);
+  const std::string unpack = fmt::format("sudo tar -C /etc/parley -xf {0}.tar{1} && rm {0}.tar{2}",
+                                         node.name, members, then.empty() ? "" : " && " + then);
   fmt::print("\n  scp {} {}\n  {}\n", shell_word(bundle.string()), shell_word(node.host + ':'),
              command_at(node, unpack));
 }
@@ -43,7 +44,7 @@ void print_bundle_step(const std::filesystem::path& folder, const StarterNode& n
 void print_start_steps(const std::filesystem::path& folder, const std::vector<StarterNode>& nodes,
                        const std::string& file_name) {
   for (const StarterNode& node : nodes)
-    print_bundle_step(folder, node, "", "sudo systemctl enable --now parley@" + node.name);
+    print_bundle_step(folder, node, {}, "sudo systemctl enable --now parley@" + node.name);
   fmt::print(
       "\nWithout the package, unpack the bundle in any folder and run there:\n\n"
       "  parley run {} --node NODE\n",

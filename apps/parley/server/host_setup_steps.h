@@ -21,9 +21,9 @@ Status write_new_password(const std::filesystem::path& file);
 /// An `ssh` command that runs `command` on the node's host.
 std::string command_at(const StarterNode& node, const std::string& command);
 /// Prints the commands that copy the node's bundle from `folder`/bundles to its host and unpack it,
-/// or only its `part`. `then` runs afterwards, unless it is empty.
+/// or only these `parts`. `then` runs afterwards, unless it is empty.
 void print_bundle_step(const std::filesystem::path& folder, const StarterNode& node,
-                       const std::string& part, const std::string& then);
+                       const std::vector<std::string>& parts, const std::string& then);
 /// Prints the commands that install and start new nodes, with and without the package.
 void print_start_steps(const std::filesystem::path& folder, const std::vector<StarterNode>& nodes,
                        const std::string& file_name);

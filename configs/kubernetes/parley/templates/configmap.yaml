@@ -11,6 +11,10 @@
 {{- fail (printf "expected replicas=%s, because the pods are of an earlier chart; upgrade the chart first, and then change this value" $replicas) }}
 {{- end }}
 {{- $file := include "parley.deployment" . }}
+{{- $dataDir := $installed | dig "data" "parley.toml" "" | regexFind "data_dir = \"[^\"]*\"" }}
+{{- if and $dataDir (not (contains $dataDir $file)) }}
+{{- fail (printf "expected %s, because the pods would start without their data" $dataDir) }}
+{{- end }}
 {{- /* A pod finds its data through this file. Older versions of Helm cannot parse TOML. */}}
 {{- if semverCompare ">= 3.17.0-0" .Capabilities.HelmVersion.Version }}
 {{- with tpl "{{ (fromToml .file).Error | default \"\" }}" (merge (dict "file" $file) .) }}

@@ -19,6 +19,10 @@ spec:
       labels: {{- include "parley.labels" . | nindent 8 }}
       annotations:
         kubectl.kubernetes.io/default-container: parley
+        {{- /* A node opens its trace file only when it starts. */}}
+        {{- with .Values.config | default dict | dig "trace" "file" "" }}
+        parley/trace-file: {{ quote . }}
+        {{- end }}
         {{- with .Values.podAnnotations }}{{ toYaml . | nindent 8 }}{{ end }}
     spec:
       {{- include "parley.pod" . | nindent 6 }}
