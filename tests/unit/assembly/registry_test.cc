@@ -85,7 +85,7 @@ TEST(RegistryTest, AVoterThatSendsButCannotReceiveOnlyDelaysADecision) {
   std::vector<Registry> nodes(2, Registry{RegistryState{}});
   nodes[0].propose(proposal(1, 1), 1, electorate);
   unsigned retries = 0;
-  for (; nodes[0].version() == 0 && retries < 2 * Registry::patient_retries; ++retries) {
+  for (; nodes[0].version() == 0 && retries < 3 * Registry::patient_retries; ++retries) {
     for (const PrincipalId from : {PrincipalId{0}, PrincipalId{1}}) {
       for (const auto& [to, message] : nodes[from.value].take_output().messages) {
         if (to.value < nodes.size()) nodes[to.value].on_message(from, message, electorate);
@@ -94,7 +94,7 @@ TEST(RegistryTest, AVoterThatSendsButCannotReceiveOnlyDelaysADecision) {
     nodes[0].retry(electorate);
   }
   EXPECT_EQ(nodes[0].version(), 1U);
-  EXPECT_GE(retries, Registry::patient_retries);
+  EXPECT_GE(retries, 2 * Registry::patient_retries);
 }
 
 PrincipalSet nodes_named(std::string_view digits) {
