@@ -48,7 +48,7 @@ TEST(BackendSuiteTest, EachVerdictIsReported) {
         "only one disk"},
        {built_backend("vertical_paxos") + R"( --scenario readyz_outage --set 'write_quorum="one"')",
         1, "readyz_outage: wrong"},
-       {paxos_mutant("RecoveryVotesAtOnce") + " --scenario wiped_disk", 1, "wiped_disk: wrong"},
+       {paxos_mutant("RecoveryVotesAtOnce") + " --scenario wiped_disk", 1, "wiped_disk: fails"},
        {paxos_mutant("ForgetsEntries") + " --scenario redundancy", 1, "redundancy: fails"},
        {built_backend("caspaxos") + " --scenario several_keys", 0, "several_keys: refused"},
        {built_backend("caspaxos") + " --scenario strings", 0, "several_keys: not run # SKIP"}});
