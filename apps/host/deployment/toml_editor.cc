@@ -11,6 +11,7 @@
 #include <cstring>
 
 #include "apps/host/os/durable_file.h"
+#include "core/base/bytes.h"
 
 namespace parley {
 namespace {
