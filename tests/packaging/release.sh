@@ -127,7 +127,8 @@ roll_back() {
   prints jobs status
   upgrade --set 'apply.delete={jobs}'
   settles 5
-  refuses '' grep jobs <(status)
+  refuses '' grep '^jobs ' <(status)
+  refuses 'without their data' upgrade --set config.deployment.data_dir=/var/lib/parley/other
   upgrade --set apply.delete=null,objects.kv.store.use=memory
   fails_test apply.delete
   refuses '' grep 'hand over' logs/parley-0
