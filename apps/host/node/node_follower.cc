@@ -102,6 +102,9 @@ void NodeFollower::on_planned(const Result<revision::ChangePlan>& plan) {
 
 bool NodeFollower::is_needed(const revision::Survey& survey) {
   std::vector<revision::VotingGroup> groups{{survey.voters, survey.live}};
+  // The registry's voters follow the members only by a decision of the earlier ones.
+  if (const revision::SharedRevision& current = revisions().reconciler().revision())
+    groups.push_back({current->voters, survey.live});
   for (const NodeHealth::Watched& each : control_.health().instances())
     groups.push_back(
         {each.health.view().membership->members, each.health.verdict(now()).available});
