@@ -230,8 +230,9 @@ uninstall() {
   rm -r claims
 }
 
+# An earlier step has retired the first keys.
 apply_manifests() {
-  helm template parley "$chart" --skip-tests "$@" | kubectl apply -f -
+  helm template parley "$chart" --skip-tests --set keys.epoch=2 "$@" | kubectl apply -f -
 }
 
 use_plain_manifests() {
