@@ -41,22 +41,6 @@ bool lacks_records(const Tables& tables, const RecoveryGuard& guard,
   });
 }
 
-/// Whether an undamaged initial member has never been able to vote. The others cannot tell it from
-/// one that has lost its disk too.
-bool lacks_founder(SimulatedCluster& cluster, PrincipalId node, const PrincipalSet& damaged) {
-  const Tables& first = cluster.tables().first();
-  PrincipalSet founders;
-  for (const InstanceRoute* route : recovery::guarded_objects(first, node))
-    founders |= route->membership->members;
-  founders -= cluster.tables_of(node).deployment.removed() | damaged;
-  return std::ranges::any_of(founders.members(), [&](PrincipalId peer) {
-    const Tables& tables = cluster.tables_of(peer);
-    if (peer.value >= tables.deployment.principals.size()) return false;
-    const RecoveryGuard guard = guard_from(tables, peer, cluster.world().disk(peer).recover());
-    return guard.lineage().confirmed.number == 0;
-  });
-}
-
 }  // namespace
 
 StorageFaults::StorageFaults(SimulatedCluster& cluster, PrincipalSet candidates,
@@ -153,9 +137,8 @@ void StorageFaults::replace(PrincipalId node, Disk disk) {
 }
 
 void StorageFaults::on_loss(PrincipalId node, DataLoss found, PrincipalSet witnesses) {
-  Redundancy left = without(node);
+  const Redundancy left = without(node);
   ever_damaged_.insert(node);
-  if (lacks_founder(cluster_, node, ever_damaged_)) left = std::max(left, Redundancy::MayStop);
   losses_.emplace(node, DiskLoss{world_.disk(node), &tables_of(node), found, std::move(witnesses)});
   for (auto& [other, loss] : losses_) {
     loss.redundancy = std::max(loss.redundancy, left);
