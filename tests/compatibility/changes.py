@@ -314,7 +314,8 @@ class ChangeTest(unittest.TestCase):
         hosts.apply(0, "--if-revision", "1", status=78)
         history = json.loads(hosts.parley(2, "config history", "--json"))
         self.assertEqual([each["revision"] for each in history], [0, 1, 2])
-        self.assertEqual(history[2]["edits"][1:], ["resp.clients_max: 77 -> 88"])
+        edits = ['deployment.data_dir: "data" -> "./data"', "resp.clients_max: 77 -> 88"]
+        self.assertEqual(history[2]["edits"], edits)
         self.assertIn("(0, 1, 2), found 7", hosts.apply(2, "--revision", "7", status=78))
         hosts.apply(2, "--revision", "1")
         self.assertEqual([hosts.setting(index, "maxclients") for index in range(3)], ["77"] * 3)
