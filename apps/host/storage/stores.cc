@@ -203,8 +203,8 @@ Status Stores::place_guard() {
   return write_cluster_record(local_file(directory_), record_);
 }
 
-/// The guard of objects that have all moved to memory describes logs that this start has lost. It
-/// begins anew with them, or the members would wait for each other after a restart of all nodes.
+/// The guard of objects that have all moved to memory describes logs that this start has lost. Its
+/// log is erased too, or the members would wait for each other after a restart of all nodes.
 Status Stores::reset_guard_of_memory() {
   const auto guarded = recovery::guarded_objects(*tables_, self_);
   const auto is_durable = [&](const std::string& store) { return record_.stores.contains(store); };

@@ -380,7 +380,7 @@ bool RecoveryGuard::lacks_sources() const {
   }
   bool lacks = false;
   for (const Guarded& each : objects_) {
-    // A master may rebuild its object from one member. If it runs here too, it is judged instead.
+    // A master may rebuild its object from one member. A local master is checked instead.
     if (each.master && find(*each.master) == nullptr) return false;
     if (each.master || each.policy != OnDataLoss::Recover) continue;
     for (const auto& [peer, views] : their_members_) {
