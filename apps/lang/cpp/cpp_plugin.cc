@@ -4,6 +4,8 @@
 #include <algorithm>
 
 #include "core/text/text.h"
+#include "core/base/codec.h"
+#include "core/base/digest.h"
 
 namespace parley {
 
@@ -11,6 +13,11 @@ std::string cpp_column(std::string text) {
   text = printable(text);
   std::replace(text.begin(), text.end(), '|', '/');
   return cpp_literal(text);
+}
+
+std::string cpp_version(const SourceText& source) {
+  const SharedBytes digest = written([&](Writer& out) { out.u64(fingerprint(view_of(source.text))); });
+  return cpp_literal("source-" + to_hex(digest));
 }
 
 std::string source_line(const SourceText& source, std::uint32_t number) {

@@ -11,6 +11,10 @@ namespace parley {
 /// A literal for a plugin's description, which has columns with bars between them.
 std::string cpp_column(std::string text);
 
+/// The literal of a compiled plugin's version. It depends on the source alone, so that a later
+/// release of Parley gives the same source the same version.
+std::string cpp_version(const SourceText& source);
+
 /// That line of the source without its indentation, from 1.
 std::string source_line(const SourceText& source, std::uint32_t number);
 

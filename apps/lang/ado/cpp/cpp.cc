@@ -6,7 +6,6 @@
 #include "apps/lang/mommie/cpp/cpp_program.h"
 #include "apps/lang/mommie/cpp/cpp_records.h"
 #include "apps/lang/mommie/cpp/cpp_role.h"
-#include "parley_version.h"
 
 namespace parley::ado {
 namespace {
@@ -28,7 +27,7 @@ void write_object_factory(const mommie::CppNames& names, std::uint32_t role,
   out.blank();
 }
 
-void write_object_description(const CompiledObject& compiled, const std::string& file,
+void write_object_description(const CompiledObject& compiled, const SourceText& source,
                               const std::string& name, CppText& out) {
   const mommie::Program& program = compiled.module->program;
   std::vector<mommie::Constant> constants;
@@ -38,10 +37,10 @@ void write_object_description(const CompiledObject& compiled, const std::string&
   if (!constants.empty()) mommie::write_fields(constants, program, out);
   const std::string description =
       "PluginDescription{.kind = PARLEY_KIND_OBJECT, .name = " + cpp_literal(name) +
-      ", .version = \"" PARLEY_VERSION
-      "\", .fault_model = PARLEY_FAULT_MODEL_ANY, .guarantees = "
+      ", .version = " + cpp_version(source) +
+      ", .fault_model = PARLEY_FAULT_MODEL_ANY, .guarantees = "
       "PARLEY_GUARANTEE_NEEDS_LOG | PARLEY_GUARANTEE_CANONICAL, .summary = " +
-      cpp_column("ADO " + compiled.type().name + ", compiled from " + file + '.') + '}';
+      cpp_column("ADO " + compiled.type().name + ", compiled from " + source.name + '.') + '}';
   out.line("constexpr PluginDescription description = " +
            (constants.empty() ? description : "with_fields(" + description + ", fields)") + ';');
   out.blank();
@@ -62,9 +61,10 @@ std::string emit_cpp(const CompiledObject& compiled, const SourceText& source,
   code.append(mommie::cpp_records(program, names));
   code.append(mommie::cpp_shared(program, names));
   code.append(mommie::CppRole{program, names, role, source.name}.write());
-  write_cpp_source({file, plugin_source(source.text, compiled.type().name)}, code);
+  const SourceText embedded{file, plugin_source(source.text, compiled.type().name)};
+  write_cpp_source(embedded, code);
   write_object_factory(names, role, space, code);
-  write_object_description(compiled, file, name, code);
+  write_object_description(compiled, embedded, name, code);
   code.line("}  // namespace " + space);
 
   CppText out;

@@ -7,7 +7,6 @@
 #include "apps/lang/mommie/cpp/cpp_program.h"
 #include "apps/lang/mommie/front/analyze.h"
 #include "core/text/text.h"
-#include "parley_version.h"
 
 namespace parley::mommie {
 namespace {
@@ -187,7 +186,7 @@ std::string description(const Program& program, const SourceText& source) {
   return std::string{"PluginDescription{.kind = "} +
          (object ? "PARLEY_KIND_BACKEND" : "PARLEY_KIND_PROGRAM") +
          ", .name = " + cpp_literal(plugin_name(program)) +
-         ", .version = \"" PARLEY_VERSION "\", .fault_model = PARLEY_FAULT_MODEL_" +
+         ", .version = " + cpp_version(source) + ", .fault_model = PARLEY_FAULT_MODEL_" +
          (byzantine ? "BYZANTINE" : "CRASH") +
          (object ? ", .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG" : "") +
          (object && has_clients ? " | PARLEY_GUARANTEE_BYZANTINE" : "") +

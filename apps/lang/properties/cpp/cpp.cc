@@ -3,7 +3,6 @@
 
 #include "apps/lang/cpp/cpp_plugin.h"
 #include "apps/lang/properties/cpp/cpp_agent.h"
-#include "parley_version.h"
 
 namespace parley::properties {
 namespace {
@@ -34,7 +33,7 @@ CppText unexported(const Unit& unit, const SourceText& source, const std::string
       "constexpr PluginDescription description = with_fields(PluginDescription{.kind = "
       "PARLEY_KIND_PROGRAM, .name = " +
       cpp_literal(name) +
-      ", .version = \"" PARLEY_VERSION "\", .fault_model = PARLEY_FAULT_MODEL_CRASH, .summary = " +
+      ", .version = " + cpp_version(source) + ", .fault_model = PARLEY_FAULT_MODEL_CRASH, .summary = " +
       cpp_column("Compiled from " + source.name + '.') + "}, parley::agents_program_fields);");
   out.blank();
   out.line("}  // namespace " + space);
