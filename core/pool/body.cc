@@ -88,6 +88,8 @@ Bytes Body::external(const char* function, ByteView arguments) {
   if (externals_ == answers_.externals.size()) {
     answers_.externals.push_back(component_ == nullptr ? Bytes{}
                                                        : component_->call(function, arguments));
+    if (externals_ < answers_.logged_results.size())
+      answers_.externals.back() = answers_.logged_results[externals_];
   }
   return answers_.externals[externals_++];
 }

@@ -20,6 +20,8 @@ struct Answers {
   std::vector<Bytes> externals{};
   std::vector<std::vector<Match>> lookups{};  ///< After a crash only: the pool is another one.
   bool is_replay = false;
+  /// In a replay, these take the place of what the component returns now.
+  std::vector<Bytes> logged_results{};
 };
 
 /// What a body did.

@@ -80,6 +80,7 @@ void RoleMachine::log_firing() {
   item.matches.clear();
   item.choices = firing_.answers.choices;
   item.lookups.clear();
+  if (logs_results_) item.results = firing_.answers.externals;
   const bool has_event =
       tables_->shape.transitions[item.transition].trigger != TriggerKind::Statements;
   for (std::size_t i = has_event ? 1 : 0; i < firing_.ids.parts.size(); ++i) {
@@ -222,6 +223,7 @@ void RoleMachine::replay(const Fired& item, Replay& replay, Effects& effects) {
   if (!has_event) replay.fired.push_back(firing_.ids);
   firing_.answers.choices = item.choices;
   firing_.answers.externals.clear();
+  firing_.answers.logged_results = item.results;
   firing_.answers.lookups.clear();
   for (const std::vector<LoggedMatch>& lookup : item.lookups) {
     std::vector<Match>& found = firing_.answers.lookups.emplace_back();

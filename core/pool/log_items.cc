@@ -11,7 +11,8 @@ enum class Kind : std::uint8_t {
   Seconded = 2,
   VolatileState = 3,
   Fired = 4,
-  Endorsed = 5
+  Endorsed = 5,
+  FiredWithResults = 6
 };
 
 constexpr auto issuers_max = static_cast<std::uint32_t>(limits::principals_count_max);
@@ -55,13 +56,14 @@ std::vector<LoggedMatch> read_matches(Reader& in) {
   });
 }
 
-Fired read_fired(Reader& in) {
+Fired read_fired(Reader& in, bool has_results) {
   Fired item;
   item.transition = read_u16(in);
   item.arguments = in.bytes();
   item.matches = read_matches(in);
   item.choices = read_list<std::uint64_t>(in, [&] { return in.varint(); });
   item.lookups = read_list<std::vector<LoggedMatch>>(in, [&] { return read_matches(in); });
+  if (has_results) item.results = read_list<Bytes>(in, [&] { return to_bytes(in.bytes()); });
   return item;
 }
 
@@ -86,7 +88,7 @@ void write(Writer& out, const VolatileState& item) {
 }
 
 void write(Writer& out, const Fired& item) {
-  write(out, Kind::Fired);
+  write(out, item.results.empty() ? Kind::Fired : Kind::FiredWithResults);
   out.varint(item.transition);
   out.bytes(item.arguments);
   write(out, item.matches);
@@ -94,6 +96,8 @@ void write(Writer& out, const Fired& item) {
   for (const std::uint64_t choice : item.choices) out.varint(choice);
   out.varint(item.lookups.size());
   for (const std::vector<LoggedMatch>& lookup : item.lookups) write(out, lookup);
+  if (!item.results.empty()) out.varint(item.results.size());
+  for (const Bytes& result : item.results) out.bytes(result);
 }
 
 void write(Writer& out, const Endorsed& item) {
@@ -121,7 +125,9 @@ LogItem read_log_item(Reader& in) {
     case Kind::VolatileState:
       return VolatileState{in.bytes()};
     case Kind::Fired:
-      return read_fired(in);
+      return read_fired(in, false);
+    case Kind::FiredWithResults:
+      return read_fired(in, true);
     case Kind::Endorsed:
       return Endorsed{StatementType{read_u16(in)}, in.bytes(),  read_principal(in), in.bytes(),
                       in.principals(issuers_max),  in.varint(), in.varint()};

@@ -47,6 +47,7 @@ struct Fired {
   std::vector<LoggedMatch> matches{};  ///< Without the event.
   std::vector<std::uint64_t> choices{};
   std::vector<std::vector<LoggedMatch>> lookups{};  ///< Of KNOWN, in their order.
+  std::vector<Bytes> results{};  ///< Of EXTERNAL functions, unless the log omits them.
 };
 
 /// The evidence of a statement that a proof may need (endorsements.h).

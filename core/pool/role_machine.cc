@@ -10,7 +10,9 @@
 
 namespace parley {
 std::unique_ptr<Machine> run_role(RoleSpec spec) {
-  return std::make_unique<RoleMachine>(std::move(spec));
+  auto machine = std::make_unique<RoleMachine>(std::move(spec));
+  machine->log_results(true);
+  return machine;
 }
 
 RoleMachine::RoleMachine(RoleSpec spec)

@@ -65,6 +65,9 @@ class RoleMachine final : public Machine {
   void write_snapshot(Effects& effects);
   /// Effect: this component has the state of the one before. For copies.
   void attach(Component* component) { component_ = component; }
+  /// Whether the log holds the results of EXTERNAL functions, so that a replay does not depend on
+  /// the component. A backend needs none, because its functions are those of a replicated object.
+  void log_results(bool logs) { logs_results_ = logs; }
 
   /// The engine's own timer; a program's timers are below.
   static constexpr TimerId timer_continue{0xFFFFFFFF};
@@ -197,6 +200,7 @@ class RoleMachine final : public Machine {
   Bytes record_;                  ///< Of this step, so far.
   std::uint64_t numbers_ = 0;     ///< Of statements; see log_items.h.
   bool volatile_logged_ = false;  ///< What the log makes of VOLATILE variables is what they are.
+  bool logs_results_ = false;
   LogIndex last_record_{};
   std::uint64_t log_bytes_ = 0;    ///< Since the last snapshot,
   std::uint64_t image_bytes_ = 0;  ///< which had so many.

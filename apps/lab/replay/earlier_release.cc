@@ -11,6 +11,7 @@
 #include "core/base/limits.h"
 #include "core/kernel/recovery/history_exchange.h"
 #include "core/objects/engine.h"
+#include "core/pool/role_machine.h"
 
 namespace parley {
 namespace {
@@ -77,6 +78,13 @@ std::shared_ptr<const Tables> tables_with_earlier_guard(const Tables& tables,
   earlier->original = std::move(owner);
   earlier->tables = tables;
   earlier->tables.make_history_check = histories::make_earlier_history_exchange;
+  for (InstanceRoute& route : earlier->tables.instances) {
+    route.create = [create = route.create](PrincipalId self, Component* component) {
+      std::unique_ptr<Machine> machine = create(self, component);
+      if (auto* const role = dynamic_cast<RoleMachine*>(machine.get())) role->log_results(false);
+      return machine;
+    };
+  }
   return {earlier, &earlier->tables};
 }
 

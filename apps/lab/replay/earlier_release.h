@@ -19,7 +19,7 @@ bool is_of_earlier_release(TraceReader reader);
 std::shared_ptr<const Tables> tables_of_earlier_release(const Tables& tables,
                                                         std::shared_ptr<const Tables> owner);
 
-/// Likewise, a copy whose recovery guard has the rules of release 0.3.0.
+/// Likewise, a copy whose recovery guard and programs have the rules of release 0.3.0.
 std::shared_ptr<const Tables> tables_with_earlier_guard(const Tables& tables,
                                                         std::shared_ptr<const Tables> owner);
 
