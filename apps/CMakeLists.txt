@@ -29,7 +29,7 @@ parley_add_library(parley_assembly assembly PURE
 target_link_libraries(parley_assembly PRIVATE PkgConfig::libzstd)
 # Unlike the runners, the tables are built once.
 parley_optimize_folders("${PARLEY_LESS_OPTIMIZED}" assembly)
-parley_add_library(parley_control control PURE LIBRARIES parley_service parley_hierarchy)
+parley_add_library(parley_control control PURE LIBRARIES parley_assembly)
 target_link_libraries(parley_control PRIVATE fmt::fmt)
 parley_set_optimization(parley_control ${PARLEY_LESS_OPTIMIZED})
 

@@ -12,6 +12,7 @@ void LiveTables::follow(const std::shared_ptr<const Tables>& next) {
   };
   Tables updated = *next;
   if (same(live_.instances, next->instances, &InstanceRoute::id) &&
+      same(live_.instances, next->instances, &InstanceRoute::code) &&
       same(live_.deployment.objects, next->deployment.objects, &ObjectEntry::instance) &&
       same(live_.deployment.dapps, next->deployment.dapps, &DAppEntry::instance)) {
     // Most reloads only change rules or keys, and must leave nothing behind.

@@ -2,7 +2,7 @@
 //
 // The tables as the services of one node see them. They follow each reload in place, so a reference
 // to them stays current. A reference to a route or an initial state stays valid for the life of the
-// node, but no longer follows once an instance has started or stopped.
+// node, but no longer follows once an instance has started, stopped or taken other code.
 #pragma once
 
 #include <memory>

@@ -24,6 +24,7 @@
 #include "core/objects/engine.h"
 #include "core/pool/role_machine.h"
 #include "oracle/hierarchy/agent_machine.h"
+#include "apps/assembly/plugin_uses.h"
 
 namespace parley {
 namespace {
@@ -402,6 +403,7 @@ class TablesBuilder {
                         .store = entry.store,
                         .wires = entry.wires,
                         .layout = entry.layout};
+    route.code = code_of_program(entry, tables_->deployment, *tables_->catalogue);
     assign_roles(program->roles(entry.program.config), route);
     Membership membership{.epoch = Epoch{1}};
     for (const RoleMembers& role : route.roles) membership.members |= role.members;

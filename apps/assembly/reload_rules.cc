@@ -10,6 +10,7 @@
 #include "core/kernel/clock_drift.h"
 #include "core/kernel/dapp_factory.h"
 #include "core/kernel/wires.h"
+#include "apps/assembly/plugin_uses.h"
 
 namespace parley {
 namespace {
@@ -212,6 +213,20 @@ class ReloadCheck {
     }
   }
 
+  void check_same_code(const ProgramEntry& was, const ProgramEntry& now, const std::string& place) {
+    require(same_use(was.program, now.program), place + "the program or one of its constants");
+    require(running_.catalogue->program(was.program.name)->source() ==
+                next_.catalogue->program(now.program.name)->source(),
+            place + "the text of its source");
+    require(same_use(was.component, now.component), place + "component");
+  }
+
+  void check_upgrade(const ProgramEntry& was, const std::string& place) {
+    if (running_.instance(was.instance)->code != next_.instance(was.instance)->code &&
+        was_.check.programs)
+      refuse(place + "its code cannot change while [check] programs is set");
+  }
+
   void check_programs() {
     const auto same_topology = [](const TopologyEntry& a, const TopologyEntry& b) {
       return a.name == b.name && same_use(a.topology, b.topology) && a.fanout == b.fanout &&
@@ -230,11 +245,7 @@ class ReloadCheck {
                 "[[topology]]");
       }
       const std::string place = "[[program]] " + was.name + ": ";
-      require(same_use(was.program, now.program), place + "the program or one of its constants");
-      require(running_.catalogue->program(was.program.name)->source() ==
-                  next_.catalogue->program(now.program.name)->source(),
-              place + "the text of its source");
-      require(same_use(was.component, now.component), place + "component");
+      is_revision_ ? check_upgrade(was, place) : check_same_code(was, now, place);
       require(is_same_store(was.store, now.store), place + "store");
       require(was.topology == now.topology && same_wires(was.wires, now.wires), place + "topology");
       require(is_revision_ || std::ranges::equal(was.feeds, now.feeds, same_feed), place + "feeds");
@@ -279,6 +290,11 @@ class ReloadCheck {
                     (was_.key_epoch == now_.key_epoch ||
                      mechanism.factory->evidence_traits().has_soft_state),
                 "the use, position or key epoch of interactive mechanism " + mechanism.name);
+        if (build_in(*running_.catalogue, PARLEY_KIND_AUTHENTICATOR, mechanism.name) !=
+                build_in(*next_.catalogue, PARLEY_KIND_AUTHENTICATOR, mechanism.name) &&
+            !mechanism.factory->evidence_traits().has_soft_state)
+          refuse("interactive mechanism " + mechanism.name +
+                 " keeps a log, so its new build needs another name");
         require(!grows(),
                 "with interactive mechanism " + mechanism.name + ", the list of [principals]");
       }

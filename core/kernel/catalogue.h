@@ -34,6 +34,8 @@ struct Plugin {
   const parley_plugin* descriptor;
   std::shared_ptr<void> factory;
   std::string file{};  ///< Empty: it was not loaded from a file.
+  /// "sha256:DIGEST PLATFORM" of a user's file. Empty for a plugin that comes with Parley.
+  std::string build{};
 };
 
 class Catalogue {

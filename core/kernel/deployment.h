@@ -153,6 +153,7 @@ struct ObjectEntry {
   InstanceId origin{};       ///< Set in a successor: the object's first instance,
   InstanceId predecessor{};  ///< and the one that hands the object over to it.
   std::shared_ptr<const Catalogue> plugins{};  ///< Null: those of the deployment.
+  std::string source_digest{};  ///< As `program_digest`, but of any backend that is a program.
 
   InstanceId object_id() const { return origin == InstanceId{} ? instance : origin; }
   /// Names the instance's files and records in a data directory. It never changes.
@@ -197,6 +198,8 @@ struct ProgramEntry {
   std::shared_ptr<const ProgramLayout> layout{};  ///< Null: nobody knows its records.
   FileLine line{};
   InstanceId instance{};
+  std::shared_ptr<const class ProgramDefinition> definition{};  ///< Null: it has no source.
+  SharedBytes document{};  ///< The encoded document of a revision, from which it can be read again.
 };
 
 class DAppFactory;

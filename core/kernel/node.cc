@@ -319,6 +319,8 @@ void Node::State::timer_fired(const NodeTimerFired& fired) {
   if (fired.key.owner == TimerKey::Owner::Machine) {
     Hosted* target = hosted(fired.key.instance);
     PARLEY_ASSERT(target != nullptr);
+    if (fired.key.timer != timer_durable.value && fired.key.timer >> 32 != target->generation)
+      return;
     if (is_held(*target)) return held_timers.push_back(fired.key);
     if (target->guarded && fired.key.timer == timer_durable.value) {
       wake_guard_if(guard->on_durable(target->id));

@@ -130,7 +130,8 @@ struct Reload {
   SharedBytes settings;  ///< encode_settings of the new deployment. A trace records these.
   std::shared_ptr<const Tables> tables{};       ///< Null in an input that was decoded from a trace.
   std::shared_ptr<const Keys> keys{};           ///< For `tables`.
-  std::map<InstanceId, Recovered> recovered{};  ///< As in Boot, for the instances that start.
+  /// As in Boot, for the instances that start. A running program that is listed starts again.
+  std::map<InstanceId, Recovered> recovered{};
 };
 
 using NodeInput = std::variant<Boot, Arrived, Dropped, Request, NodeTimerFired, PeerRestarted,

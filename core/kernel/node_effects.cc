@@ -42,8 +42,8 @@ std::uint64_t acknowledged_as(StatementType type, ByteView record) {
   return sum.value();
 }
 
-TimerKey machine_timer(InstanceId instance, TimerId timer) {
-  return {instance, TimerKey::Owner::Machine, timer.value};
+TimerKey machine_timer(const auto& hosted, TimerId timer) {
+  return {hosted.id, TimerKey::Owner::Machine, hosted.generation << 32 | timer.value};
 }
 
 TimerKey publication_timer(PublicationKey key) {
@@ -87,13 +87,13 @@ void Node::State::perform(Hosted& hosted, std::vector<Effect>& list) {
                    [&](Persist& effect) { persist(hosted, effect, i == last_append); },
                    [&](SetTimer& timer) {
                      PARLEY_ASSERT(timer.min >= Duration::zero() && timer.min <= timer.max);
-                     std::erase(held_timers, machine_timer(hosted.id, timer.timer));
-                     out->timers.push_back({machine_timer(hosted.id, timer.timer), true, timer.min,
+                     std::erase(held_timers, machine_timer(hosted, timer.timer));
+                     out->timers.push_back({machine_timer(hosted, timer.timer), true, timer.min,
                                             timer.max, timer.lease});
                    },
                    [&](CancelTimer& timer) {
-                     std::erase(held_timers, machine_timer(hosted.id, timer.timer));
-                     out->timers.push_back({.key = machine_timer(hosted.id, timer.timer)});
+                     std::erase(held_timers, machine_timer(hosted, timer.timer));
+                     out->timers.push_back({.key = machine_timer(hosted, timer.timer)});
                    },
                    [&](ChangeMembership& change) {
                      PARLEY_ASSERT(change.membership->epoch > hosted.membership->epoch);

@@ -52,7 +52,14 @@ void Node::State::reload(const Reload& reload) {
   }
   for (const InstanceRoute& route : tables->instances) {
     const Hosted* const running = hosted(route.id);
-    if (route.hosts.contains(self) && (running == nullptr || running->stopped)) add_instance(route);
+    if (!route.hosts.contains(self)) continue;
+    if (running == nullptr || running->stopped) {
+      add_instance(route);
+    } else if (!route.roles.empty() && reload.recovered.contains(route.id)) {
+      const std::uint64_t generation = running->generation + 1;
+      add_instance(route);
+      hosted(route.id)->generation = generation;
+    }
   }
   Boot settings = later_boot;
   settings.recovered = reload.recovered;
@@ -62,8 +69,13 @@ void Node::State::reload(const Reload& reload) {
   if (uses_router) router = tables->make_router(*tables, self, *this);
   // An unfinished publication is repeated until it is acknowledged. Under a seal that its
   // verifiers stop accepting, it would never finish.
-  for (const PublicationKey& key : dissemination.reload(*tables))
-    hosted(key.instance)->stopped ? finish(key) : begin(key);
+  for (const PublicationKey& key : dissemination.reload(*tables)) {
+    if (hosted(key.instance)->origin == sealer) {
+      dissemination.remove(key);  // The new machine resumes those that its log holds.
+    } else {
+      hosted(key.instance)->stopped ? finish(key) : begin(key);
+    }
+  }
   std::vector<PublicationKey> resumed;
   for (Hosted& each : instances) {
     if (each.id == guard_instance ? !had_guard : each.origin == sealer)

@@ -45,6 +45,7 @@ struct Node::State final : RouterOutlet {
     std::optional<std::string> suspension{};
     const InstanceRoute* first_route = route;  ///< In the tables of `origin`.
     bool stopped = false;
+    std::uint64_t generation = 0;  ///< Counts its upgrades. Earlier machines' timers are ignored.
   };
 
   // Inputs.

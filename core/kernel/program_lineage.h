@@ -6,6 +6,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 
 #include "core/api/backend.h"
 
@@ -26,6 +27,22 @@ struct ProgramLineage {
   };
   Bytes tag;                       ///< Marks what the present program stores.
   std::vector<Earlier> earlier{};  ///< The latest first.
+};
+
+/// What the language of a [[program]] knows about the state that the program stores.
+class ProgramDefinition {
+ public:
+  virtual ~ProgramDefinition() = default;
+
+  /// Of all in the source that can affect a run.
+  virtual std::string digest() const = 0;
+  /// Why this program cannot take over the state of `earlier`; empty if it can.
+  virtual std::string obstacle(const ProgramDefinition& earlier) const = 0;
+  /// For the roles that the node plays. Nullopt if the program reads that state as it is.
+  /// Precondition: there is no obstacle. Both definitions outlive the result.
+  virtual std::optional<ProgramLineage::EarlierRole> translation(const ProgramDefinition& earlier,
+                                                                 const Config& constants,
+                                                                 PrincipalId self) const = 0;
 };
 
 }  // namespace parley

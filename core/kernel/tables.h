@@ -123,6 +123,7 @@ struct InstanceRoute {
   bool streams_recovery = false;  ///< PARLEY_GUARANTEE_STREAMS_RECOVERY.
   /// The names of such combined entries of `roles`.
   std::vector<std::shared_ptr<const std::string>> role_names{};
+  std::uint64_t code = 0;  ///< Identifies all that a program's machine and component are made from.
 
   /// The role that the principal plays; null: none.
   const RoleMembers* role_of(PrincipalId principal) const;

@@ -8,6 +8,7 @@
 
 #include "core/loader/c_adapters.h"
 #include "core/loader/private_copy.h"
+#include "core/loader/plugin_file.h"
 
 namespace parley {
 namespace {
@@ -130,6 +131,8 @@ void record_origin(Plugin& plugin, const PluginFile& file) {
   const std::filesystem::path copy = private_copy(file.path);
   plugin.factory = {plugin.factory.get(),
                     UsersFactory{plugin.factory, copy.empty() ? file.path : copy}};
+  const auto content = read_plugin_file(file.path);
+  if (const Bytes* bytes = std::get_if<Bytes>(&content)) plugin.build = build_of(*file.facts, *bytes);
 }
 
 }  // namespace

@@ -3,6 +3,7 @@
 
 #include <fcntl.h>
 #include <sys/stat.h>
+#include <sys/utsname.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -86,6 +87,14 @@ std::variant<Bytes, RefusalGrounds> read_plugin_file(const std::filesystem::path
   }
   bytes.resize(have);
   return bytes;
+}
+
+std::string build_of(const PluginFacts& facts, ByteView file) {
+  utsname system{};
+  ::uname(&system);
+  const Digest interface = sha256(view_of(facts.api_digest + ' ' + facts.toolchain));
+  return "sha256:" + to_hex(sha256(file).bytes) + ' ' + system.machine +
+         (facts.c_abi != 0 ? "/c" : "/c++/" + to_hex(ByteView{interface.bytes}.first(4)));
 }
 
 std::optional<RefusalGrounds> check_digest(ByteView file) {

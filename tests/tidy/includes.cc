@@ -79,7 +79,7 @@ const std::vector<Room>& rooms() {
        {"apps/service/handover", "core/api", "core/kernel", "core/objects", "core/text",
         "apps/lang"}},
       {"apps/control",
-       {"core/api", "core/kernel", "core/text", "oracle/hierarchy", "apps/service"}},
+       {"core/api", "core/kernel", "core/text", "oracle/hierarchy", "apps/assembly", "apps/service"}},
       {"apps/assembly",
        {"core/api", "core/kernel", "core/objects", "core/pool", "plugins/kit", "oracle/hierarchy",
         "apps/checkers/trace", "apps/service", "apps/service/handover"}},

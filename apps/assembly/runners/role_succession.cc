@@ -75,6 +75,35 @@ Recovered RoleSuccession::carry_over(RoleMachine& earlier, RoleMachine present,
   // A snapshot must stand for more records than the previous one.
   earlier.log_volatile_state();
   earlier.write_record(effects);
+  copy_state(earlier, predecessor, present, effects);
+  present.compact(effects, true);
+  return as_log(present);
+}
+
+Recovered RoleSuccession::as_log(const RoleMachine& machine) {
+  Recovered log{.snapshot_index = machine.last_record_, .snapshot_chunks = {Bytes{}}};
+  StateWriter out{log.snapshot_chunks.front()};
+  machine.encode_lasting(out);
+  return log;
+}
+
+std::optional<Recovered> RoleSuccession::translate(const Recovered& log, PrincipalId self,
+                                                   const RoleMachine& earlier, RoleMachine present,
+                                                   const ProgramLineage::EarlierRole& translation,
+                                                   Effects& ended) {
+  RoleMachine recovered = earlier;
+  recovered.self_ = present.self_ = self;
+  Effects repeated;
+  recovered.recover(log, repeated);
+  if (recovered.component_ != nullptr && present.component_ != nullptr &&
+      !present.component_->restore(recovered.component_->snapshot()))
+    return std::nullopt;
+  copy_state(recovered, {earlier, &translation}, present, ended);
+  return as_log(present);
+}
+
+void RoleSuccession::copy_state(const RoleMachine& earlier, const Predecessor& predecessor,
+                                RoleMachine& present, Effects& effects) {
 
   const Bytes variables = predecessor.role->carry_variables(variables_of_role(earlier.role()),
                                                             variables_of_role(present.role()));
@@ -97,12 +126,6 @@ Recovered RoleSuccession::carry_over(RoleMachine& earlier, RoleMachine present,
   present.numbers_ = earlier.numbers_;
   present.publications_ = earlier.publications_;
   present.last_record_ = earlier.last_record_;
-  present.compact(effects, true);
-
-  Recovered log{.snapshot_index = present.last_record_, .snapshot_chunks = {Bytes{}}};
-  StateWriter out{log.snapshot_chunks.front()};
-  present.encode_lasting(out);
-  return log;
 }
 
 /// Also copies what was forgotten, and puts every binding of the statements on the agenda.

@@ -23,6 +23,16 @@ class RoleSuccession {
   /// Stores the state of `earlier` as a snapshot of `present`, and returns that log.
   Recovered carry_over(RoleMachine& earlier, RoleMachine present, Effects& effects) const;
 
+  /// The state of a running machine, as a log that consists of a snapshot.
+  static Recovered as_log(const RoleMachine& machine);
+  /// For a [[program]]: the state that `earlier` recovers from the log, as a log of `present`.
+  /// Neither has started. `ended` gets the publications that no longer wait for anything. Nullopt
+  /// if the present component rejects the earlier one's snapshot.
+  static std::optional<Recovered> translate(const Recovered& log, PrincipalId self,
+                                            const RoleMachine& earlier, RoleMachine present,
+                                            const ProgramLineage::EarlierRole& translation,
+                                            Effects& ended);
+
  private:
   struct Predecessor {
     RoleMachine unstarted;
@@ -30,6 +40,8 @@ class RoleSuccession {
   };
 
   const Predecessor& writer_of(ByteView stored) const;
+  static void copy_state(const RoleMachine& earlier, const Predecessor& predecessor,
+                         RoleMachine& present, Effects& effects);
   static void copy_statements(const RoleMachine& from, RoleMachine& to);
   static void drop_fired(const RoleMachine& earlier, RoleMachine unstarted, RoleMachine& present);
 

@@ -85,6 +85,7 @@ struct ReadProgram {
   SourceSpan durable{};                  ///< The first [durable] property, if there is one.
   std::vector<RecordTraffic> traffic{};  ///< Set by Languages::describe_traffic, like `targets`.
   std::vector<std::string> targets{};    ///< The principals that its roles name.
+  std::shared_ptr<const ProgramDefinition> definition{};  ///< Of a .pf source.
 };
 
 struct Reading {

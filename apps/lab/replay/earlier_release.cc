@@ -12,6 +12,7 @@
 #include "core/kernel/recovery/history_exchange.h"
 #include "core/objects/engine.h"
 #include "core/pool/role_machine.h"
+#include "apps/assembly/plugin_uses.h"
 
 namespace parley {
 namespace {
@@ -32,14 +33,6 @@ std::uint64_t guarantees_gained(const Capabilities& backend) {
   return 0;
 }
 
-/// Adds each plugin of `from` whose name `to` does not have yet.
-void add_remaining_plugins(const Catalogue& from, Catalogue& to) {
-  for (const parley_kind kind : {PARLEY_KIND_AUTHENTICATOR, PARLEY_KIND_DISSEMINATOR,
-                                 PARLEY_KIND_TOPOLOGY, PARLEY_KIND_BACKEND, PARLEY_KIND_STORE,
-                                 PARLEY_KIND_PROGRAM, PARLEY_KIND_OBJECT, PARLEY_KIND_COMPONENT}) {
-    for (const Plugin* plugin : from.of_kind(kind)) to.add(*plugin);
-  }
-}
 
 }  // namespace
 
@@ -68,7 +61,7 @@ std::shared_ptr<const Tables> tables_of_earlier_release(const Tables& tables,
     std::ranges::find(earlier->tables.instances, object.instance, &InstanceRoute::id)
         ->on_data_loss = OnDataLoss::Refuse;
   }
-  add_remaining_plugins(*tables.catalogue, earlier->catalogue);
+  add_plugins(earlier->catalogue, *tables.catalogue);
   return {earlier, &earlier->tables};
 }
 

@@ -223,6 +223,11 @@ Result<bool> ReplayedLife::look() {
     if (!resolve_) return unfit_trace(step, "it is a reload, which this command cannot replay");
     Result<Reload> resolved = resolve_(header().principal, reload->settings);
     if (!resolved) return unfit_trace(step, resolved.error().message);
+    for (const auto& [instance, log] : reload->recovered) {
+      if (node_.tables().deployment.program(instance) != nullptr &&
+          node_.machine(instance) != nullptr)
+        return unfit_trace(step, "it upgrades a program, and a trace holds only the first code");
+    }
     resolved->recovered = std::move(reload->recovered);
     *reload = std::move(*resolved);
   }

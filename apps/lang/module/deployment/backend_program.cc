@@ -3,67 +3,18 @@
 // The `backend` of an [[object]] that is a program: a compiled plugin, or a source to interpret.
 #include <algorithm>
 
-#include "apps/lang/joined_files.h"
+#include "apps/lang/module/deployment/program_definition.h"
 #include "apps/lang/module/deployment/source_file.h"
 #include "apps/lang/module/deployment/source_reading.h"
 #include "apps/lang/mommie/compile.h"
-#include "apps/lang/mommie/front/token.h"
 #include "apps/lang/mommie/interpreted_backend.h"
 #include "apps/lang/mommie/interpreted_program.h"
 #include "apps/lang/mommie/logged_constants.h"
 #include "apps/lang/mommie/succession.h"
 #include "core/kernel/program_lineage.h"
-#include "core/loader/sha256.h"
 
 namespace parley {
 namespace {
-
-using TokenIterator = std::vector<Token>::const_iterator;
-
-/// Returns the last token of the PROGRAM line, TEST, INVARIANT or PROPERTY that begins at `at`.
-TokenIterator end_of_declaration(TokenIterator at, TokenIterator end) {
-  const bool is_block = at->is("TEST");
-  for (int depth = 0; at + 1 != end; ++at) {
-    if (at->is("{")) ++depth;
-    if (at->is("}")) --depth;
-    if (depth == 0 && at->is(is_block ? "}" : ";")) break;
-  }
-  return at;
-}
-
-/// Whether a LEMMA, or an ASSUME about FAULTY, begins here.
-bool is_only_for_proofs(std::vector<Token>::const_iterator at,
-                        std::vector<Token>::const_iterator end) {
-  if (at->is("ASSUME")) {
-    return std::any_of(at, end_of_declaration(at, end),
-                       [](const Token& token) { return token.is("FAULTY"); });
-  }
-  return at->kind == TokenKind::Name && at->text == "LEMMA" && end - at > 2 &&
-         at[1].kind == TokenKind::Name && at[2].is("==");
-}
-
-/// A node recovers by running the program's transitions again, so only the program that wrote a
-/// log can read it. Its name, comments, layout, tests and properties do not count, and
-/// neither does the path of the program that it succeeds.
-std::string digest_of_program(const SourceText& joined) {
-  Bytes words;
-  Writer out{words};
-  for (const SourceText& file : split_files(joined)) {
-    Diagnostics ignored;
-    const std::vector<Token> tokens = mommie::tokenize(file, ignored).tokens;
-    for (auto at = tokens.begin(); at != tokens.end(); ++at) {
-      if (at->is("PROGRAM") || at->is("TEST") || at->is("INVARIANT") || at->is("PROPERTY") ||
-          is_only_for_proofs(at, tokens.end())) {
-        at = end_of_declaration(at, tokens.end());
-      } else if (at == tokens.begin() || at->kind != TokenKind::Text ||
-                 (at - 1)->kind != TokenKind::Name || (at - 1)->text != "SUCCEEDS") {
-        out.text(at->text);
-      }
-    }
-  }
-  const Digest digest = sha256(words);
-  return to_hex(ByteView{digest.bytes}.first(6));
-}
 
 /// The numbers and flags that must not change either, each as " NAME=VALUE".
 std::string logged_values(const mommie::Program& program, const Config& config) {
@@ -124,29 +75,28 @@ Result<ProgramLineage::Earlier> read_earlier_program(const SourceText& source,
     return Error{ErrorCode::Configuration, "cannot succeed '" + source.name + "': " + why};
   const auto backend = std::make_shared<const mommie::InterpretedBackend>(std::move(program));
   const auto role = [&](bool is_client) -> ProgramLineage::EarlierRole {
-    return {
-        [backend](const BackendSpec& spec) { return backend->create_role(spec); },
-        [backend, text = present.text, is_client](ByteView stored, ByteView initial) {
-          return mommie::Succession{backend->program(), text->program()}.carry_variables(
-              is_client, stored, initial);
-        },
-        mommie::Succession{backend->program(), present.text->program()}.equal_indexes(is_client)};
+    const mommie::Succession succession{backend->program(), present.text->program()};
+    const mommie::Succession::Roles roles = succession.roles_of_backend(is_client);
+    return {[backend](const BackendSpec& spec) { return backend->create_role(spec); },
+            [backend, text = present.text, succession, roles](ByteView stored, ByteView initial) {
+              return succession.carry_variables(roles, stored, initial);
+            },
+            succession.equal_indexes(roles)};
   };
   return ProgramLineage::Earlier{
       digest_of_program(source) + logged_values(backend->program(), present.constants),
       tag_of_program(source), role(false), role(true)};
 }
 
-/// Sets the object's `program_digest` and `lineage`.
+/// Sets the object's digests and its `lineage`.
 Status identify_program(const ReadProgram& read, ObjectEntry& object) {
   Diagnostics faults;
   const std::vector<SourceText> programs =
       mommie::programs_in({object.backend.name, std::string{read.text->source()}}, faults);
   if (faults.has_errors()) return Error{ErrorCode::Configuration, faults.sorted().front().message};
-  if (needs_program_digest(read.text->program())) {
-    object.program_digest =
-        digest_of_program(programs.front()) + logged_values(read.text->program(), read.constants);
-  }
+  object.source_digest =
+      digest_of_program(programs.front()) + logged_values(read.text->program(), read.constants);
+  if (needs_program_digest(read.text->program())) object.program_digest = object.source_digest;
   if (programs.size() == 1) return {};
   ProgramLineage lineage{tag_of_program(programs.front())};
   for (const SourceText& source : std::span{programs}.subspan(1)) {

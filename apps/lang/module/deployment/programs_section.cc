@@ -9,6 +9,7 @@
 #include "apps/lang/mommie/interpreted_program.h"
 #include "apps/lang/token.h"
 #include "core/base/limits.h"
+#include "apps/lang/module/deployment/program_definition.h"
 
 namespace parley {
 namespace {
@@ -122,6 +123,7 @@ class ProgramsSection {
                                       : read_program(reading_, source, given, read);
     if (!is_right) return false;
     entry.program.config = read.constants;
+    entry.definition = is_protocol ? read.definition : definition_of(read.text);
     if (is_protocol) return true;
     entry.layout = program_layout(read.text->program());
     return !reading_.unknown_names.empty() || check_roles(read);

@@ -10,6 +10,7 @@
 #include "apps/lang/properties/covering.h"
 #include "apps/lang/properties/interpreted_protocols.h"
 #include "apps/lang/token.h"
+#include "apps/lang/module/deployment/program_definition.h"
 
 namespace parley {
 namespace {
@@ -148,6 +149,7 @@ bool read_protocols(Reading& reading, const SourceText& source, const GivenConst
   check_views(reading, found->unit, read);
   find_durable(reading, found->unit, read);
   read.only_protocol = only_protocol(found->unit);
+  read.definition = definition_of(found->unit, found->whole);
   read.protocols = std::make_shared<const properties::InterpretedProtocols>(std::move(found->whole),
                                                                             std::move(found->unit));
   TableReader table{reading,     given.table, given.path,
