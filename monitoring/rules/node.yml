@@ -54,6 +54,7 @@ groups:
       - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="change_unfinished"}', labels: { remedy: "While the change runs, keep every node running. If it was abandoned, apply a corrected file." } }
       - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="snapshots_differ"}', labels: { remedy: "Check that the plugin is deterministic; see docs/operating/comparison.md." } }
       - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="backup_late"}', labels: { remedy: "Check the backup's disk and the node's log." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="clients_refused"}', labels: { remedy: "Close idle connections, or raise [resp] clients_max and the limit on open files." } }
       # No node exports these conditions.
       - record: instance:parley_condition:remedy
         expr: 1 - (up{job="parley"} == 0)

@@ -63,6 +63,8 @@ constexpr ConditionRule rules_by_kind[] = {
      "Renew the certificate, and reload the node."},
     {ConditionKind::QuotaFull, "quota_full", ConditionEffect::Degraded,
      "Delete keys, or raise [resp] memory_quota."},
+    {ConditionKind::ClientsRefused, "clients_refused", ConditionEffect::Degraded,
+     "Close idle connections, or raise [resp] clients_max and the limit on open files."},
     {ConditionKind::LinkCut, "link_cut", ConditionEffect::Degraded,
      "Check the network, the firewalls and the keys of both nodes."},
     {ConditionKind::MemberMissing, "member_missing", ConditionEffect::Degraded,

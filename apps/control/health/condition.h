@@ -38,6 +38,7 @@ enum class ConditionKind : std::uint8_t {
   Frozen,
   CertificateExpired,
   QuotaFull,
+  ClientsRefused,
   LinkCut,
   MemberMissing,
   ChangeUnfinished,

@@ -138,15 +138,18 @@ void add_redundancy_faults(const ClusterStatus& status, Conditions& out) {
 /// The faults for which ready nodes turn clients or peers away.
 void add_service_faults(const ClusterStatus& status, Conditions& out) {
   std::vector<std::string> expired;
+  std::vector<std::string> full;
   bool has_refused = false;
   for (const NodeStatus& node : status.nodes) {
     if (!node.answers() || !node.report) continue;
     has_refused = has_refused || node.report->refused_for_memory;
+    if (node.report->refuses_clients) full.push_back(node.name);
     const auto has_expired = [](const auto& certificate) { return certificate.second <= 0; };
     if (std::ranges::any_of(node.report->certificate_seconds_left, has_expired))
       expired.push_back(node.name);
   }
   add_listed(out, ConditionKind::CertificateExpired, "A certificate has expired on ", expired);
+  add_listed(out, ConditionKind::ClientsRefused, "New clients are refused by ", full);
   for (const InstanceStatus& instance : status.instances) {
     // A store stops growing just below its quota, so its size alone does not show that it is full.
     // Nor does -OOM alone, which is also the reply to an oversized command.

@@ -78,6 +78,7 @@ export interface NodeReport {
   change: string;
   revision_refused: boolean;
   refused_for_memory: boolean;
+  refuses_clients: boolean;
   instances: InstanceView[];
   plugins: LoadedPlugin[];
   load: LoadSeries;

@@ -114,6 +114,7 @@ void NodeReporter::add_port_facts(dashboard::NodeReport& made) const {
   ClientUsage usage = client_port_->usage();
   if (usage.certificate_expiry)
     made.certificate_seconds_left["Redis"] = *usage.certificate_expiry - now;
+  made.refuses_clients = usage.refuses_clients;
   made.commands = std::move(usage.commands);
   made.errors = std::move(usage.errors);
   for (auto* counts : {&made.commands, &made.errors})

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/os/acceptor.h"
 
+#include <sys/eventfd.h>
 #include <sys/resource.h>
+#include <unistd.h>
 
 #include <algorithm>
 #include <utility>
@@ -22,6 +24,12 @@ bool is_reserved_descriptor(int fd) {
   const rlim_t kept =
       std::min(std::clamp<rlim_t>(limit.rlim_cur / 4, 256, 1'024), limit.rlim_cur / 2);
   return static_cast<rlim_t>(fd) >= limit.rlim_cur - kept;
+}
+
+bool lacks_descriptors() {
+  const int fd = ::eventfd(0, EFD_CLOEXEC);
+  if (fd >= 0) ::close(fd);
+  return fd < 0 || is_reserved_descriptor(fd);
 }
 
 Acceptor::Acceptor(EventLoop& loop, std::string who, Take take)

@@ -16,6 +16,8 @@ namespace parley {
 /// Whether a new connection has got one of the descriptors that the process keeps for its files and
 /// links. Each port may hold only a few of those.
 bool is_reserved_descriptor(int fd);
+/// Whether the next connection would get such a descriptor, or none.
+bool lacks_descriptors();
 
 class Acceptor {
  public:

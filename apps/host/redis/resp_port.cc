@@ -151,7 +151,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
 
   ClientUsage usage() const override {
     return {metrics_.commands_by_name(), PortMetrics::errors_by_code(statistics),
-            tls_ ? std::optional{tls_->expiry()} : std::nullopt};
+            tls_ ? std::optional{tls_->expiry()} : std::nullopt, refuses_clients()};
   }
 
   bool on_frame(PrincipalId from, ByteView frame) override { return peers_.on_frame(from, frame); }
@@ -195,12 +195,19 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
     if (memory_.available() != before) fit_buffers(resp_of(parts_.tables.deployment));
   }
 
+  bool refuses_clients() const {
+    constexpr Duration refusal_reported_for = 10s;
+    return connections_.size() >= facts_.clients_max || lacks_descriptors() ||
+           (refused_at_ && SteadyClock::now() < *refused_at_ + refusal_reported_for);
+  }
+
   void on_connection(int fd, const SocketAddress& peer) {
     if (connections_.size() >= facts_.clients_max || is_reserved_descriptor(fd)) {
       // Into the socket's empty buffer, so it is taken whole.
       if (!tls_) write_some(fd, view_of("-ERR max number of clients reached\r\n"));
       ::shutdown(fd, SHUT_WR);
       metrics_.count_error(ErrorKind::ClientsMax);
+      refused_at_ = SteadyClock::now();
       return Descriptor{parts_.loop, fd, [] {}, [] {}}.close();
     }
     tune_link(fd);
@@ -294,6 +301,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
   ClientBuffers buffers_;
   DownloadWatch downloads_{parts_.loop, facts_.node, parts_.objects.background()};
   Acceptor acceptor_;
+  std::optional<SteadyClock::time_point> refused_at_;
   SteadyClock::time_point started_ = SteadyClock::now();
   std::uint64_t last_id_ = parts_.self.value * client_ids_per_node;
   PeerQueries peers_{
