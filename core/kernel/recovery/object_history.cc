@@ -77,6 +77,31 @@ void ObjectHistory::review_emptiness(const Surroundings& peers, bool has_lost_da
     return each.state.stage == Stage::Empty && !each.state.joined.empty();
   });
   if (!state_.joined.empty()) knowing_history_.insert(setting_.self);
+  if (has_committed_nothing(peers)) knowing_history_ = {};
+}
+
+/// Whether a majority shows that it has never voted, so that an earlier history held no write.
+/// A promise shows it, and so does a `joined` that has all members without one as witnesses.
+bool ObjectHistory::has_committed_nothing(const Surroundings& peers) const {
+  std::map<PrincipalId, const HistoryState*> states{{setting_.self, &state_}};
+  for (const auto& [peer, report] : peers.reports) {
+    if (report.epoch > members_->epoch.value) return false;
+    states[peer] = &report.state;
+  }
+  PrincipalSet promising;
+  for (const auto& [node, state] : states) {
+    if (state->stage != Stage::Empty) return false;
+    if (state->promised != 0 && !state->joined.contains(node)) promising.insert(node);
+  }
+  PrincipalSet never_voted = promising;
+  for (const auto& [node, state] : states) {
+    const PrincipalSet witnesses = state->joined | promising;
+    if (!state->joined.empty() && !state->joined.contains(node) &&
+        witnesses.includes(setting_.initial - PrincipalSet{node}))
+      never_voted.insert(node);
+  }
+  return answered_.includes(setting_.initial) &&
+         (never_voted & setting_.initial).size() >= majority(setting_.initial.size());
 }
 
 /// Enters the history that the peers know, if there is one.
@@ -102,6 +127,7 @@ std::optional<PrincipalId> ObjectHistory::join(const Surroundings& peers, bool h
 
 /// What an empty node remembers may be of another history.
 void ObjectHistory::identify(std::uint64_t id) {
+  has_founded_ = state_.promised != 0;
   state_ = {.stage = Stage::Identified,
             .id = id,
             .joined = state_.stage == Stage::Empty ? PrincipalSet{} : state_.joined};

@@ -62,6 +62,8 @@ class ObjectHistory {
   /// The peers whose next report this node waits for.
   PrincipalSet awaited(const Surroundings& peers) const;
 
+  /// Whether the node has taken part in choosing the id, since it last started.
+  bool has_founded() const { return has_founded_; }
   Founding founding() const { return setting_.founding; }
   std::size_t founders_needed() const {
     return needs_all_founders_ ? founders().size() : majority(founders().size());
@@ -86,6 +88,7 @@ class ObjectHistory {
   std::optional<PrincipalId> join(const Surroundings& peers, bool has_lost_data);
   std::optional<std::uint64_t> prevailing_id(const Surroundings& peers) const;
   void review_emptiness(const Surroundings& peers, bool has_lost_data);
+  bool has_committed_nothing(const Surroundings& peers) const;
   void identify(std::uint64_t id);
   PrincipalSet find_missing_witnesses(const Surroundings& peers) const;
   std::optional<PrincipalId> learn_joined(const Surroundings& peers);
@@ -107,6 +110,7 @@ class ObjectHistory {
   bool is_unknown_ = true;        ///< No peer reports a history.
   std::uint64_t idle_ticks_ = 0;  ///< Since the state last changed.
   bool needs_all_founders_ = setting_.founding == Founding::ByAll;
+  bool has_founded_ = false;
   bool yields_ = false;
   bool awaits_founders_ = false;
 };
