@@ -7,6 +7,7 @@
 #include "apps/assembly/compression.h"
 #include "apps/assembly/node_roles.h"
 #include "apps/assembly/numbering.h"
+#include "apps/assembly/plugin_uses.h"
 #include "apps/assembly/role_engines.h"
 #include "apps/assembly/runners/role_runner.h"
 #include "apps/checkers/trace/config_codec.h"
@@ -24,7 +25,6 @@
 #include "core/objects/engine.h"
 #include "core/pool/role_machine.h"
 #include "oracle/hierarchy/agent_machine.h"
-#include "apps/assembly/plugin_uses.h"
 
 namespace parley {
 namespace {

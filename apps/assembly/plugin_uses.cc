@@ -42,6 +42,17 @@ std::string build_in(const Catalogue& catalogue, parley_kind kind, std::string_v
   return plugin == nullptr ? "" : plugin->build;
 }
 
+std::map<InstanceId, std::string> builds_of_objects(const Deployment& deployment,
+                                                    const Catalogue& catalogue) {
+  std::map<InstanceId, std::string> builds;
+  for (const ObjectEntry& object : deployment.objects) {
+    const Catalogue& own = object.plugins == nullptr ? catalogue : *object.plugins;
+    builds[object.instance] = build_in(own, PARLEY_KIND_OBJECT, object.object.name) + ' ' +
+                              build_in(own, PARLEY_KIND_BACKEND, object.backend.name);
+  }
+  return builds;
+}
+
 void add_plugins(Catalogue& to, const Catalogue& from) {
   for (std::uint32_t kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_COMPONENT; ++kind) {
     for (const Plugin* plugin : from.of_kind(static_cast<parley_kind>(kind))) to.add(*plugin);

@@ -27,6 +27,10 @@ std::string plugin_key(parley_kind kind, std::string_view name);
 /// Plugin::build; empty if the catalogue lacks the plugin.
 std::string build_in(const Catalogue& catalogue, parley_kind kind, std::string_view name);
 
+/// For each object, the builds of its type and its backend.
+std::map<InstanceId, std::string> builds_of_objects(const Deployment& deployment,
+                                                    const Catalogue& catalogue);
+
 /// Adds each plugin whose kind and name `to` does not have yet.
 void add_plugins(Catalogue& to, const Catalogue& from);
 

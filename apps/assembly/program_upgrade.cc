@@ -30,6 +30,15 @@ Bytes state_after_start(const InstanceRoute& route, PrincipalId self, const Reco
   return state;
 }
 
+/// Outputs of the earlier code may still be waiting for a sync, or for a client.
+bool keeps_output_numbers(const RoleMembers* was, const RoleMembers* now) {
+  for (std::size_t i = 0; was != nullptr && now != nullptr && i < was->outputs.size(); ++i) {
+    if (i < now->outputs.size() && std::string_view{was->outputs[i]} != now->outputs[i])
+      return false;
+  }
+  return true;
+}
+
 /// Puts the unfinished publications in front of the snapshot, as the kernel does.
 Recovered with_publications(Recovered log, const Unwrapped& earlier, const Effects& ended) {
   LogHead head;
@@ -55,10 +64,9 @@ std::string upgrade_obstacle(const ProgramEntry& was, const Catalogue& before,
   // The Oracle decides who is in a hierarchy.
   if (!now.topology.empty()) return {};
   const auto members = &RoleMembers::members;
-  const bool has_same_members =
-      std::ranges::equal(before.program(was.program.name)->roles(was.program.config),
-                         after.program(now.program.name)->roles(now.program.config), {}, members,
-                         members);
+  const bool has_same_members = std::ranges::equal(
+      before.program(was.program.name)->roles(was.program.config),
+      after.program(now.program.name)->roles(now.program.config), {}, members, members);
   return has_same_members ? "" : "expected the same nodes in each role";
 }
 
@@ -71,11 +79,13 @@ Result<Recovered> ProgramUpgrade::carry(const Recovered& log, const Machine* run
   };
   const std::string why = upgrade_obstacle(was, *earlier.catalogue, now, *present.catalogue);
   if (!why.empty()) return refuse(why);
+  const InstanceRoute& from = *earlier.instance(instance);
+  const InstanceRoute& to = *present.instance(instance);
+  if (!keeps_output_numbers(from.role_of(self), to.role_of(self)))
+    return refuse("expected new outputs only after all those of the roles that a node plays");
   if (last_of(log).value == 0) return log;
   const auto nodes = static_cast<std::uint32_t>(present.deployment.principals.size());
   const Unwrapped own = unwrap(log, instance, self, nodes);
-  const InstanceRoute& from = *earlier.instance(instance);
-  const InstanceRoute& to = *present.instance(instance);
   if (now.definition == nullptr) {
     if (state_after_start(from, self, own.recovered) == state_after_start(to, self, own.recovered))
       return log;

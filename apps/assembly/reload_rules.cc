@@ -5,12 +5,12 @@
 #include <set>
 #include <tuple>
 
+#include "apps/assembly/plugin_uses.h"
 #include "apps/service/backup/backup_settings.h"
 #include "apps/service/resp_settings.h"
 #include "core/kernel/clock_drift.h"
 #include "core/kernel/dapp_factory.h"
 #include "core/kernel/wires.h"
-#include "apps/assembly/plugin_uses.h"
 
 namespace parley {
 namespace {

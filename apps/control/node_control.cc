@@ -5,6 +5,7 @@
 
 #include "apps/control/backup/backup_monitor.h"
 #include "apps/control/code/object_codes.h"
+#include "apps/control/code/program_codes.h"
 #include "apps/control/disk_control.h"
 #include "apps/control/repair/divergence_guard.h"
 #include "apps/control/repair/store_checks.h"
@@ -42,6 +43,7 @@ void send_first_document(NodeEnvironment& environment, PrincipalId to, ByteView 
 NodeControl::NodeControl(NodeEnvironment& environment)
     : environment_(environment),
       codes_(std::make_unique<ObjectCodes>(environment)),
+      programs_(std::make_unique<ProgramCodes>(environment)),
       health_(environment, *this,
               [this](InstanceId instance) {
                 return revisions_ != nullptr && revisions_->reconciler().is_starting(instance);
@@ -62,8 +64,9 @@ Status NodeControl::prepare(Boot& boot) {
     boot.founding = Founding::Forbidden;
   if (Status noted = health_.emptied().prepare(boot); !noted) return noted;
   divergence_->prepare(boot);
+  if (Status opened = codes_->open(boot); !opened) return opened;
   environment_.greeter().set_extensions(codes_->announcement());
-  return codes_->open(boot);
+  return programs_->prepare(environment_.tables(), boot.recovered, true);
 }
 
 void NodeControl::follow_kernel() {
@@ -102,8 +105,9 @@ MemberChanger::Permit NodeControl::member_permit() {
   };
 }
 
-Status NodeControl::prepare(const Reload& next) {
+Status NodeControl::prepare(Reload& next) {
   is_reloading_ = true;
+  if (Status ready = programs_->prepare(*next.tables, next.recovered, false); !ready) return ready;
   const Result<bool> has_new_code = codes_->follow_tables(next);
   if (!has_new_code) return has_new_code.error();
   environment_.greeter().set_extensions(codes_->announcement());

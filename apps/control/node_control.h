@@ -17,6 +17,7 @@ class ConditionLog;
 class DiskControl;
 class DivergenceGuard;
 class ObjectCodes;
+class ProgramCodes;
 class RejoinWatch;
 class StatusReporter;
 class StoreChecks;
@@ -37,7 +38,7 @@ class NodeControl final : public PeerFilter {
   /// Precondition: the service has started.
   Status start();
   /// The tables and the greeter have the reload, and the kernel is about to take it.
-  Status prepare(const Reload& next);
+  Status prepare(Reload& next);
   /// After the service has taken a reload.
   void follow_service();
   /// Takes a frame for which is_heartbeat holds.
@@ -80,6 +81,7 @@ class NodeControl final : public PeerFilter {
  private:
   NodeEnvironment& environment_;
   std::unique_ptr<ObjectCodes> codes_;
+  std::unique_ptr<ProgramCodes> programs_;
   RecoveryMonitor recovery_{environment_};
   NodeHealth health_;
   LeaderTransfers transfers_{environment_, health_};

@@ -70,6 +70,10 @@ class NodeEnvironment : public virtual ControlLog {
 
   virtual StorageActivity storage() const = 0;
   virtual FilePath directory() const = 0;
+  /// All that the instance has written, also if it is not durable yet. It blocks.
+  virtual Result<Recovered> read_log(InstanceId instance) = 0;
+  /// The changes become durable before any output of the kernel's next step leaves.
+  virtual void write_log(std::vector<StoreChange> changes) = 0;
   virtual ManagedDisk& disk() = 0;
   virtual StoreInspector& store_inspector() = 0;
   virtual BackupQueue& backup_queue() = 0;

@@ -46,7 +46,8 @@ enum class OperatorMutation : std::uint8_t {
   AnyNodeFounds,
   AsksOnlyKnownPeers,
   IgnoresBackupCluster,
-  EarlierGuard,  ///< HistoryCheck::has_earlier_rules, which UnguardedRevision includes.
+  TrustsVersions,  ///< A node runs whichever installed build has the right version.
+  EarlierGuard,    ///< HistoryCheck::has_earlier_rules, which UnguardedRevision includes.
 };
 
 struct SimulateOptions {

@@ -331,9 +331,7 @@ std::vector<std::string> Simulator::declared_notes(const Plan& plan) const {
 }
 
 bool Simulator::has_users_plugins() const {
-  return std::ranges::any_of(tables_->deployment.objects, [&](const ObjectEntry& object) {
-    return has_users_plugin(object, *tables_->catalogue);
-  });
+  return parley::has_users_plugins(tables_->deployment, *tables_->catalogue);
 }
 
 Plan Simulator::plan_of_run(const Plan& plan, std::uint64_t seed) const {
@@ -381,7 +379,7 @@ std::vector<std::string> Simulator::left_out(const Plan& plan) const {
   if (script_ && plan.byzantine.is_active())
     reasons.emplace_back("steer: not combined with --apply");
   if (plan.has(FaultClass::RebuiltPlugin) && !suffers(FaultClass::RebuiltPlugin))
-    reasons.emplace_back("rebuilt_plugin: no object's type is a C or C++ plugin of your own");
+    reasons.emplace_back("rebuilt_plugin: the deployment has no C or C++ plugin of your own");
   if (plan.has(FaultClass::RestoreDrill) && !suffers(FaultClass::RestoreDrill))
     reasons.emplace_back("restore_drill: the deployment has no [backup] table");
   const Tables& all = script_ ? *script_->combined().tables : *tables_;

@@ -22,10 +22,15 @@ bool runs_same_code(const Tables& tables, const ObjectEntry& left, const ObjectE
   const auto identity = [&](const ObjectEntry& entry) {
     const PluginUse& use = entry.object;
     const Catalogue& plugins = tables.plugins_of(entry);
-    const char* const version = plugins.find(PARLEY_KIND_OBJECT, use.name)->descriptor->version;
+    const Plugin& plugin = *plugins.find(PARLEY_KIND_OBJECT, use.name);
+    const char* const version = plugin.descriptor->version;
     const ObjectFactory& factory = *plugins.object(use.name);
-    return std::tuple{use.name, use.config, std::string{version == nullptr ? "" : version},
-                      factory.log_compatibility(use.config).version, factory.ado_source()};
+    return std::tuple{use.name,
+                      use.config,
+                      std::string{version == nullptr ? "" : version},
+                      plugin.build,
+                      factory.log_compatibility(use.config).version,
+                      factory.ado_source()};
   };
   return identity(left) == identity(right);
 }

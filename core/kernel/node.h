@@ -128,8 +128,8 @@ struct NodeMembershipChanged {
 /// Precondition: the new version differs only as apps/assembly/reload_rules.h permits.
 struct Reload {
   SharedBytes settings;  ///< encode_settings of the new deployment. A trace records these.
-  std::shared_ptr<const Tables> tables{};       ///< Null in an input that was decoded from a trace.
-  std::shared_ptr<const Keys> keys{};           ///< For `tables`.
+  std::shared_ptr<const Tables> tables{};  ///< Null in an input that was decoded from a trace.
+  std::shared_ptr<const Keys> keys{};      ///< For `tables`.
   /// As in Boot, for the instances that start. A running program that is listed starts again.
   std::map<InstanceId, Recovered> recovered{};
 };

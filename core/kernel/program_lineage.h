@@ -38,6 +38,8 @@ class ProgramDefinition {
   virtual std::string digest() const = 0;
   /// Why this program cannot take over the state of `earlier`; empty if it can.
   virtual std::string obstacle(const ProgramDefinition& earlier) const = 0;
+  /// The names of what `earlier` stores and this program lacks. Precondition: no obstacle.
+  virtual std::vector<std::string> dropped(const ProgramDefinition& earlier) const = 0;
   /// For the roles that the node plays. Nullopt if the program reads that state as it is.
   /// Precondition: there is no obstacle. Both definitions outlive the result.
   virtual std::optional<ProgramLineage::EarlierRole> translation(const ProgramDefinition& earlier,

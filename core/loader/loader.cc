@@ -7,8 +7,8 @@
 #include <boost/dll/shared_library.hpp>
 
 #include "core/loader/c_adapters.h"
-#include "core/loader/private_copy.h"
 #include "core/loader/plugin_file.h"
+#include "core/loader/private_copy.h"
 
 namespace parley {
 namespace {
@@ -132,7 +132,8 @@ void record_origin(Plugin& plugin, const PluginFile& file) {
   plugin.factory = {plugin.factory.get(),
                     UsersFactory{plugin.factory, copy.empty() ? file.path : copy}};
   const auto content = read_plugin_file(file.path);
-  if (const Bytes* bytes = std::get_if<Bytes>(&content)) plugin.build = build_of(*file.facts, *bytes);
+  if (const Bytes* bytes = std::get_if<Bytes>(&content))
+    plugin.build = build_of(*file.facts, *bytes);
 }
 
 }  // namespace

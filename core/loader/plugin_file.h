@@ -9,8 +9,8 @@
 #include <variant>
 
 #include "core/base/bytes.h"
-#include "core/loader/refusal.h"
 #include "core/loader/facts.h"
+#include "core/loader/refusal.h"
 
 namespace parley {
 

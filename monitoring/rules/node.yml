@@ -55,6 +55,7 @@ groups:
       - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="snapshots_differ"}', labels: { remedy: "Check that the plugin is deterministic; see docs/operating/comparison.md." } }
       - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="backup_late"}', labels: { remedy: "Check the backup's disk and the node's log." } }
       - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="clients_refused"}', labels: { remedy: "Close idle connections, or raise [resp] clients_max and the limit on open files." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="plugin_not_applied"}', labels: { remedy: "Run parley plan and parley apply, or put the running build back into the plugin folder." } }
       # No node exports these conditions.
       - record: instance:parley_condition:remedy
         expr: 1 - (up{job="parley"} == 0)

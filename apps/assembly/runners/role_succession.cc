@@ -104,7 +104,6 @@ std::optional<Recovered> RoleSuccession::translate(const Recovered& log, Princip
 
 void RoleSuccession::copy_state(const RoleMachine& earlier, const Predecessor& predecessor,
                                 RoleMachine& present, Effects& effects) {
-
   const Bytes variables = predecessor.role->carry_variables(variables_of_role(earlier.role()),
                                                             variables_of_role(present.role()));
   Reader in{variables};

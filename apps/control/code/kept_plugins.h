@@ -1,37 +1,77 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Chooses the build of each plugin that a document of a revision runs with. A node keeps copies of
-// these in DATA_DIR/plugins.kept, because an upgrade overwrites the files that running instances
-// need.
+// A node keeps a copy of each build of a user's plugin that it runs, and starts with those copies,
+// whatever has happened to its plugin folder. It never takes native code from a peer. The folder
+// `plugins.kept` in its directory holds:
+//
+//   KIND.NAME.HASH.so    a build; HASH is of its pin
+//   KIND.NAME.HASH.pin   the build that the node has taken for a pin of no build that runs here
+//   versions             the versions that it runs, for documents that do not pin them
 #pragma once
 
+#include <functional>
+#include <optional>
+#include <string>
+#include <vector>
+
 #include "apps/control/file_path.h"
-#include "apps/control/revision/compose.h"
+#include "apps/control/revision/revision.h"
 
 namespace parley {
 
 class KeptPlugins {
  public:
-  using Versions = std::map<std::string, std::string>;
-  /// Reads a document. The plugins in `kept`, unless that is empty, replace the installed ones.
-  using Load = std::function<Result<revision::Contents>(const FilePath& kept)>;
+  static constexpr const char* folder = "plugins.kept";
 
-  KeptPlugins(const FilePath& data_dir, HashFunction hash)
-      : root_(data_dir / "plugins.kept"), hash_(hash) {}
+  /// What a plugin file says about itself.
+  struct Candidate {
+    std::string pin{};
+    std::string source{};  ///< Of a compiled program.
+    bool is_usable = true;
+  };
+  /// The user's files in the plugin folders, by plugin_key.
+  using Installed = std::map<std::string, Candidate>;
+  /// Nullopt if the file is missing or no plugin.
+  using Inspect = std::function<std::optional<Candidate>(const FilePath& file)>;
 
-  /// For Contents::plugins: those of the objects' plugins that do not come with Parley.
-  static Versions versions_in(const Deployment& deployment, const Catalogue& catalogue,
-                              const std::function<bool(const Plugin&)>& is_users);
+  /// `directories` are those of the nodes of one process.
+  explicit KeptPlugins(std::vector<FilePath> directories) : directories_(std::move(directories)) {}
 
-  /// Takes the installed plugins if they have the document's versions, and otherwise kept ones.
-  Result<revision::Contents> read(const revision::Document& document, const Load& load) const;
-  FilePath folder_of(const std::string& node, const Versions& versions) const;
-  /// The node's folders that no document needs.
-  std::vector<FilePath> unused(const std::string& node, const revision::Revision& revision) const;
+  /// The pins of a stored document, with the versions that the node runs of the other plugins. As
+  /// in release 0.3.0, a start takes another version of those from `offered`.
+  revision::PluginPins pins_for(const revision::Document& document,
+                                const Installed& offered = {}) const;
+  bool has_copy(const std::string& key, const std::string& pin) const;
+  bool is_empty() const;
+
+  /// The file to load for the pin. It is empty if that is the installed one.
+  Result<FilePath> choose(const std::string& key, const std::string& pin,
+                          const Installed& installed, const Inspect& inspect) const;
+
+  /// Durably keeps the `builds` with which the node has read the document.
+  Status keep(const revision::Document& document, const revision::PluginPins& builds,
+              const std::function<Result<Bytes>(const std::string& build)>& content) const;
+  /// The node runs these builds under its last document.
+  Status record_versions(const revision::Document& document,
+                         const revision::PluginPins& builds) const;
+  /// The next start takes the installed file of this version again.
+  void forget(const std::string& key, const std::string& version) const;
+  /// Deletes the copies that no program's log, and no present or earlier revision, needs.
+  void drop_unused(const revision::Revision& revision) const;
+
+  /// Those of the `builds` that have no installed file.
+  static revision::PluginPins without_files(revision::PluginPins builds,
+                                            const Installed& installed);
+  /// The keys of the `builds` whose installed files are other ones.
+  static std::vector<std::string> unapplied(const revision::PluginPins& builds,
+                                            const Installed& installed);
 
  private:
-  FilePath root_;
-  HashFunction hash_;
+  std::optional<revision::PluginPins> versions() const;
+  std::string taken_for(const std::string& key, const std::string& pin) const;
+  std::vector<FilePath> copies_of(const std::string& key, const std::string& pin) const;
+
+  std::vector<FilePath> directories_;
 };
 
 }  // namespace parley

@@ -4,10 +4,15 @@
 #include <bit>
 #include <utility>
 
+#include "apps/assembly/plugin_uses.h"
 #include "apps/control/code/frozen_marker.h"
+#include "apps/control/code/kept_plugins.h"
+#include "apps/control/start/greeter.h"
 #include "apps/service/freeze.h"
 #include "core/api/checkpoint.h"
 #include "core/kernel/log_entry.h"
+#include "core/kernel/recovery/guard.h"
+#include "core/kernel/recovery/history_exchange.h"
 
 namespace parley {
 namespace {
@@ -62,6 +67,7 @@ Status ObjectCodes::claim(Replica& replica, bool has_data) {
   if (!has_data || (guarantees & PARLEY_GUARANTEE_PARTITIONS) != 0)
     record_.erase(object.storage_name());
   const auto written = record_.find(object.storage_name());
+  replica.is_new = !has_data || (is_observed && written == record_.end());
   replica.has_checkpoint = is_marked_frozen(directory_, object.storage_name());
   // An upgrade that turns out to be compatible also ends the freeze.
   replica.unfreezes =
@@ -107,17 +113,63 @@ bool ObjectCodes::admit(const Arrived& arrived) {
   Replica* const replica = find(arrived.frame.instance);
   if (replica == nullptr) return true;
   if (peers_.difference(arrived.frame.issuer, replica->id) != nullptr ||
-      peers_.difference(arrived.from, replica->id) != nullptr) {
+      peers_.difference(arrived.from, replica->id) != nullptr ||
+      would_replay_other_build(*replica, arrived.from)) {
     return false;
   }
+  if (replica->is_new) establish(*replica);
   // A member may store entries long before it applies one.
   if (replica->claim == Claim::Unrecorded && environment_.service().follows_log(replica->id))
     record(*replica);
   return true;
 }
 
+/// From now on, an empty peer must take this node's build for the one that wrote the log.
+void ObjectCodes::establish(Replica& replica) {
+  const Node& kernel = environment_.kernel();
+  if (kernel.participation(replica.id) != Participation::Voting || !replica.other_build.empty())
+    return;
+  replica.is_new = false;
+  environment_.greeter().set_extensions(announcement());
+}
+
+Bytes ObjectCodes::announcement() const {
+  std::set<InstanceId> established;
+  for (const Replica& replica : replicas_) {
+    if (!replica.is_new) established.insert(replica.id);
+  }
+  return peers_.announcement(established);
+}
+
 const std::string* ObjectCodes::objection(PrincipalId peer, InstanceId instance) const {
+  const auto replica = std::ranges::find(replicas_, instance, &Replica::id);
+  if (replica != replicas_.end() && !replica->other_build.empty() &&
+      peers_.has_other_build(peer, instance))
+    return &replica->other_build;
   return peers_.difference(peer, instance);
+}
+
+/// A node that has lost its directory, or starts late, has no copy of the build that wrote the log.
+/// Unless a revision pins that build, only its peers show that its own file has been rebuilt.
+/// Founders may differ, because each host may have compiled the plugin for itself.
+bool ObjectCodes::would_replay_other_build(Replica& replica, PrincipalId peer) {
+  const auto* const exchange = histories::HistoryExchange::of(environment_.kernel());
+  if (!peers_.has_other_build(peer, replica.id) || exchange == nullptr) return false;
+  const histories::ObjectHistory* const history = exchange->find(replica.id);
+  const bool is_late = replica.is_new && history != nullptr && !history->has_founded() &&
+                       history->state().stage != histories::Stage::Unidentified;
+  if (!is_late && !environment_.kernel().recovery_guard()->has_unrepaired_loss()) return false;
+  if (is_late && history->state().stage == histories::Stage::Empty) return true;  // It may found.
+  if (!replica.other_build.empty()) return true;
+  replica.other_build = "the peers run another build of " + describe_code(replica.code);
+  KeptPlugins{{environment_.directory()}}.forget(
+      plugin_key(PARLEY_KIND_OBJECT, replica.code.plugin), replica.code.version);
+  environment_.log(LogLevel::Error, "object " + entry_of(replica).name +
+                                        " fetches no log, because " + replica.other_build +
+                                        "; copy the folder " + KeptPlugins::folder +
+                                        " from the directory of " + environment_.name(peer) +
+                                        " into this node's, and restart the node");
+  return true;
 }
 
 void ObjectCodes::on_state(InstanceId object, PluginEvent event, ByteView detail) {
@@ -157,7 +209,7 @@ void ObjectCodes::on_rejected(Replica& replica) {
   // The systemd unit restarts after this kind of error, so the other objects return to service.
   environment_.shut_down(
       {ErrorCode::Io, what + "the snapshot in " + directory_.string() +
-                          ". The data is unchanged. Install a build that reads it, or "
+                          ". The data is unchanged. Install a new version that reads it, or "
                           "start the node again to run without this object"});
 }
 

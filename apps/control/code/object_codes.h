@@ -32,7 +32,7 @@ class ObjectCodes final : public PeerFilter {
   /// Like `open`, for the objects that a reload is about to start. Returns whether peers must hear
   /// the new announcement.
   Result<bool> follow_tables(const Reload& next);
-  Bytes announcement() const { return peers_.announcement(); }
+  Bytes announcement() const;
 
   /// Why the object cannot be frozen; empty if it can. Precondition of both: the node hosts it.
   std::string freeze_obstacle(InstanceId id);
@@ -58,15 +58,19 @@ class ObjectCodes final : public PeerFilter {
     InstanceId id;
     ObjectCode code;
     Claim claim = Claim::Settled;
+    bool is_new = false;     ///< No build has used its log yet.
     bool unfreezes = false;  ///< This node has started with new code.
     bool is_frozen = false;
     bool has_checkpoint = false;  ///< Of the frozen state.
     bool is_busy = false;         ///< A checkpoint or an unfreeze is in progress.
     std::uint64_t changes = 0;    ///< Counts the events that outdate a checkpoint in progress.
     std::uint64_t rejections = 0;
+    std::string other_build{};  ///< Why it does not recover from its peers.
   };
 
   Status claim(Replica& replica, bool has_data);
+  void establish(Replica& replica);
+  bool would_replay_other_build(Replica& replica, PrincipalId peer);
   void record(Replica& replica);
   void refuse(const Replica& replica, const ObjectCode& written);
   void on_rejected(Replica& replica);

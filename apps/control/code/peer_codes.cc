@@ -1,10 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/code/peer_codes.h"
+#include "apps/control/revision/plugin_pin.h"
 
 namespace parley {
 namespace {
 
 constexpr std::size_t peer_description_size_max = 400;
+constexpr std::size_t announced_pins_max = 64;  ///< A hello has at most 64 KiB.
+constexpr std::uint16_t pin_entry_bit = 0x8000;
 
 ObjectCode built_in_code(const std::string& plugin) {
   return {plugin, "(built in)", every_parley_release};
@@ -31,20 +34,31 @@ PeerCodes::PeerCodes(NodeEnvironment& environment) : environment_(environment) {
 
 bool PeerCodes::follow_tables() {
   std::erase_if(own_, [&](const auto& each) { return tables_.instance(each.first) == nullptr; });
+  std::erase_if(own_pins_, [&](const auto& each) { return !own_.contains(each.first); });
   bool has_news = false;
   for (const ObjectEntry& object : tables_.deployment.objects) {
     if (own_.contains(object.instance)) continue;
     const ObjectCode& code = own_[object.instance] = code_of(tables_, object);
+    const Plugin& type = *tables_.plugins_of(object).find(PARLEY_KIND_OBJECT, object.object.name);
+    if (!type.build.empty() && own_pins_.size() < announced_pins_max)
+      own_pins_[object.instance] = revision::pin_of(type);
     has_news = has_news || !is_implied_code(code);
     announced_.for_each([&](PrincipalId peer) { compare(peer, object); });
   }
   return has_news;
 }
 
-Bytes PeerCodes::announcement() const {
+Bytes PeerCodes::announcement(const std::set<InstanceId>& established) const {
+  auto pins = own_pins_;
+  std::erase_if(pins, [&](const auto& each) { return !established.contains(each.first); });
   Bytes bytes;
   Writer out{bytes};
-  out.varint(own_.size());
+  out.varint(own_.size() + pins.size());
+  for (const auto& [instance, pin] : pins) {
+    out.u16(instance.value | pin_entry_bit);
+    out.flag(false);
+    write_code(out, {.version = pin});
+  }
   for (const auto& [instance, code] : own_) {
     const bool is_implied = is_implied_code(code);
     out.u16(instance.value);
@@ -66,6 +80,8 @@ void PeerCodes::on_announcement(PrincipalId peer, ByteView extensions) {
     const InstanceId instance{in.u16()};
     const auto code = in.flag() ? std::nullopt : std::optional{read_code(in)};
     if (instance.value <= instance_number_max) theirs_[{peer, instance}] = code;
+    const InstanceId pinned{static_cast<std::uint16_t>(instance.value ^ pin_entry_bit)};
+    if (code && pinned.value <= instance_number_max) their_pins_[{peer, pinned}] = code->version;
   }
   for (const ObjectEntry& object : tables_.deployment.objects) {
     if (!extensions.empty() && !in.ok())
@@ -88,6 +104,19 @@ void PeerCodes::compare(PrincipalId peer, const ObjectEntry& object) {
   environment_.log(LogLevel::Error, "object " + object.name + ": " + text +
                                         ", so the two do not replicate it. " +
                                         how_to_change_code(tables_, object));
+}
+
+bool PeerCodes::has_other_build(PrincipalId peer, InstanceId object) const {
+  const auto theirs = their_pins_.find({peer, object});
+  if (theirs == their_pins_.end() || !own_pins_.contains(object)) return false;
+  const auto own = revision::PluginPin::parse(own_pins_.at(object));
+  const auto other = revision::PluginPin::parse(theirs->second);
+  const auto is_third_build = [&](const auto& each) {
+    return each.first.second == object && each.second != theirs->second &&
+           each.second != own_pins_.at(object);
+  };
+  return own.version == other.version && own.platform == other.platform &&
+         own.digest != other.digest && std::ranges::none_of(their_pins_, is_third_build);
 }
 
 const std::string* PeerCodes::difference(PrincipalId peer, InstanceId object) const {

@@ -6,9 +6,11 @@
 //
 //   extensions = objects:varint { instance:u16 is_built_in:flag [code] }
 //
+// An entry whose number has the highest bit set has the pin of a user's plugin as its version.
 // The identity of the cluster follows (revision/cluster_identity.h).
 #pragma once
 
+#include <set>
 #include <vector>
 
 #include "apps/control/code/object_code.h"
@@ -27,12 +29,16 @@ class PeerCodes {
   /// Takes in the objects that a reload has put into the tables. Returns whether one of the new
   /// ones has code that peers cannot assume.
   bool follow_tables();
-  Bytes announcement() const;
+  /// It names the builds of these objects, which have used their logs.
+  Bytes announcement(const std::set<InstanceId>& established) const;
   /// Updates what is known of the peer, and logs each difference. Accepts any bytes.
   void on_announcement(PrincipalId peer, ByteView extensions);
 
   /// How the peer's code differs; null if it does not, or is unknown.
   const std::string* difference(PrincipalId peer, InstanceId object) const;
+  /// Whether the peer runs other bytes of the object's plugin under the same version, and nothing
+  /// shows that each host has a build of its own.
+  bool has_other_build(PrincipalId peer, InstanceId object) const;
   /// Peers that have announced their code, and peers that have greeted without doing so.
   const PrincipalSet& announced() const { return announced_; }
   const PrincipalSet& outdated() const { return outdated_; }
@@ -46,6 +52,8 @@ class PeerCodes {
   std::map<InstanceId, ObjectCode> own_;
   /// nullopt: the built-in plugin. A peer may announce an object before this node has it.
   std::map<std::pair<PrincipalId, InstanceId>, std::optional<ObjectCode>> theirs_;
+  std::map<InstanceId, std::string> own_pins_;
+  std::map<std::pair<PrincipalId, InstanceId>, std::string> their_pins_;
   PrincipalSet announced_;
   PrincipalSet outdated_;
   std::map<std::pair<PrincipalId, InstanceId>, std::string> differences_;

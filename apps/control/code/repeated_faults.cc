@@ -47,8 +47,8 @@ std::string suspension_after_faults(const FilePath& record, const ObjectCode& co
                        last.position);
   }
   return fmt::format(
-      "the plugin {} {}. The data is kept. Restart the node with a fixed build, or remove {} from "
-      "its directory to try this one again",
+      "the plugin {} {}. The data is kept. Install a fixed, compatible build and run `parley "
+      "apply`, or remove {} from the node's directory to try this one again",
       describe_code(code), what, record.filename());
 }
 

@@ -73,6 +73,8 @@ constexpr ConditionRule rules_by_kind[] = {
     {ConditionKind::ChangeUnfinished, "change_unfinished", ConditionEffect::Warning,
      "While the change runs, keep every node running. If it was abandoned, apply a corrected "
      "file."},
+    {ConditionKind::PluginNotApplied, "plugin_not_applied", ConditionEffect::Warning,
+     "Run parley plan and parley apply, or put the running build back into the plugin folder."},
     {ConditionKind::FilesDiffer, "files_differ", ConditionEffect::Warning,
      "Give every host the current file, and reload."},
     {ConditionKind::VersionsDiffer, "versions_differ", ConditionEffect::Warning,

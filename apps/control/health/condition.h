@@ -42,6 +42,7 @@ enum class ConditionKind : std::uint8_t {
   LinkCut,
   MemberMissing,
   ChangeUnfinished,
+  PluginNotApplied,
   FilesDiffer,
   VersionsDiffer,
   QuotaNear,

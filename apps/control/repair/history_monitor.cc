@@ -35,6 +35,11 @@ std::uint64_t history_id_on(const Node& node, InstanceId instance) {
   return has_id ? history->state().id : 0;
 }
 
+PrincipalSet missing_witnesses_on(const Node& node, InstanceId instance) {
+  const histories::ObjectHistory* history = history_on(node, instance);
+  return history == nullptr ? PrincipalSet{} : history->missing_witnesses();
+}
+
 bool HistoryMonitor::is_excluded(InstanceId instance) const {
   const histories::ObjectHistory* history = history_on(node_, instance);
   const PrincipalSet foreign = foreign_peers_of(node_) & node_.tables().instance(instance)->hosts;
@@ -51,7 +56,9 @@ std::string HistoryMonitor::waiting_reason(const InstanceRoute& route) const {
     return "it is new, and waits until a majority of its hosts has it too";
   if (!history.missing_witnesses().empty()) {
     return "this node has no data, and may have voted with a disk that is lost. Only " +
-           environment_.names(history.missing_witnesses()) + " can tell, so it waits for an answer";
+           environment_.names(history.missing_witnesses()) +
+           " can tell, so it waits for an answer. If none can come, see \"When a majority is "
+           "lost\" in docs/operating/recovery.md";
   }
   if (!history.knowing_history().empty()) {
     return fmt::format(

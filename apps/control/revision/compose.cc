@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "apps/control/revision/code_rollout.h"
 #include "core/kernel/wires.h"
 
 namespace parley::revision {
@@ -131,7 +132,8 @@ Revision first_revision(const Deployment& deployment, std::string content) {
   return revision;
 }
 
-Result<Contents> compose(const Revision& revision, const DocumentReader& read) {
+Result<Contents> compose(const Revision& revision, const DocumentReader& read,
+                         const PrincipalSet& process) {
   std::vector<Contents> files;
   for (const Document& document : revision.documents) {
     Result<Contents> file = read(document);
@@ -154,6 +156,9 @@ Result<Contents> compose(const Revision& revision, const DocumentReader& read) {
     result.objects.push_back(entry_for(record, *entry));
     result.objects.back().plugins = file.catalogue;
   }
+  Contents composed{{}, catalogue, files.back().plugins};
+  if (const std::optional<std::uint64_t> earlier = revision.earlier_code(process))
+    composed.catalogue = use_earlier_code(revision, files[*earlier], result, *catalogue);
   if (Status connected = connect_masters(result); !connected) return connected.error();
   connect_dapps(revision, result);
   result.revision = revision.number;
@@ -161,7 +166,21 @@ Result<Contents> compose(const Revision& revision, const DocumentReader& read) {
   result.isolates_loss = true;
   for (const auto& [instance, id] : revision.histories.value_or(HistoryIds{}))
     result.founded.push_back(instance);
-  return Contents{std::move(result), catalogue, files.back().plugins};
+  composed.deployment = std::move(result);
+  return composed;
+}
+
+void record_document(Document document, Contents& contents) {
+  if (contents.deployment.programs.empty()) return;
+  const Document numbered = first_revision(contents.deployment, {}).documents.front();
+  if (document.is_proposal()) {
+    document.principals = numbered.principals;
+    document.instances = numbered.instances;
+  }
+  document.plugins = contents.plugins;
+  document.plugins[all_pinned];
+  const SharedBytes encoded{encode_document(document)};
+  for (ProgramEntry& program : contents.deployment.programs) program.document = encoded;
 }
 
 }  // namespace parley::revision

@@ -17,10 +17,10 @@ namespace parley::revision {
 struct Contents {
   Deployment deployment;
   std::shared_ptr<const Catalogue> catalogue;
-  std::map<std::string, std::string> plugins{};  ///< As in Document.
+  PluginPins plugins{};  ///< The builds of the user's plugins that it was read with.
 };
 
-/// Reads a document with `numbering_for(document)`, and with the plugin versions that it names.
+/// Reads a document with `numbering_for(document)`, and with the plugins that it pins.
 using DocumentReader = std::function<Result<Contents>(const Document& document)>;
 
 Numbering numbering_for(const Document& document);
@@ -28,7 +28,11 @@ Numbering numbering_for(const Document& document);
 /// Revision 0 of a cluster that runs `deployment`, which was read from `content`.
 Revision first_revision(const Deployment& deployment, std::string content);
 
-/// What the nodes run under the revision.
-Result<Contents> compose(const Revision& revision, const DocumentReader& read);
+/// What a process with these nodes runs under the revision. Without nodes, it has the latest code.
+Result<Contents> compose(const Revision& revision, const DocumentReader& read,
+                         const PrincipalSet& process = {});
+
+/// Lets each program say which document defines it, with the builds in `contents`.
+void record_document(Document document, Contents& contents);
 
 }  // namespace parley::revision

@@ -4,6 +4,7 @@
 // the members of an object, and the instances that it is wired to.
 #pragma once
 
+#include <algorithm>
 #include "apps/control/revision/compose.h"
 #include "apps/service/capabilities.h"
 
@@ -17,6 +18,7 @@ struct DefinedObject {
   Capabilities capabilities() const;
   /// Why it can be neither end of a handover; empty if it can.
   std::string immovable_because() const;
+  bool is_on_disk() const;
 };
 
 struct ObjectDifferences {
@@ -25,9 +27,33 @@ struct ObjectDifferences {
   bool changes_code = false;
 };
 
-ObjectDifferences differences(const DefinedObject& was, const DefinedObject& now);
-bool is_same_program(const ProgramEntry& was, const Contents& before, const ProgramEntry& now,
-                     const Contents& after);
+/// Unless it `compares_builds`, two builds with the same version count as equal.
+ObjectDifferences differences(const DefinedObject& was, const DefinedObject& now,
+                              bool compares_builds);
+
+/// Why the new builds must not replay the object's log; empty if they may.
+std::string replay_obstacle(const DefinedObject& was, const DefinedObject& now);
+
+/// For example "0.1.0 -> 0.2.0", with the digests if the versions are equal.
+std::string describe_upgrade(const Plugin& was, const Plugin& now);
+struct ProgramDifferences {
+  bool changes_code = false;
+  std::string obstacle{};  ///< Why it would have to start empty.
+};
+
+ProgramDifferences differences(const ProgramEntry& was, const Contents& before,
+                               const ProgramEntry& now, const Contents& after);
+/// Says which stored state a compatible edit drops; empty if it drops none.
+std::string state_dropped_by(const ProgramEntry& was, const ProgramEntry& now);
 bool is_same_dapp(const DAppEntry& was, const DAppEntry& now);
+
+bool is_wired_to(const auto& entries, InstanceId target) {
+  return std::ranges::any_of(entries, [&](const auto& entry) {
+    return std::ranges::find(entry.wires, target, &Wire::to) != entry.wires.end();
+  });
+}
+
+/// The kinds of authentication that `running` has and `wanted` lacks, as sentences for a plan.
+std::vector<std::string> lost_protections(const Contents& running, const Contents& wanted);
 
 }  // namespace parley::revision

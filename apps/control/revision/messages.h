@@ -48,6 +48,11 @@ struct LocalFacts {
   std::map<std::string, std::string> own_settings{};  ///< By key, as they are shown.
   std::vector<std::string> awaiting_restart{};        ///< Keys that take effect at its next start.
   std::uint64_t followed_file = 0;  ///< A digest of the files that it would propose; 0: none.
+  PluginPins plugins{};             ///< The builds that it has for the last document.
+  std::vector<std::string> unapplied_plugins{};  ///< Its folder has other builds of these.
+  bool has_outdated_objects = false;  ///< An object runs another build until the node restarts.
+  std::vector<InstanceId> suspended{};
+  std::map<InstanceId, std::uint64_t> program_codes{};  ///< As in InstanceRoute.
 };
 
 /// The part of a report that release 0.3.0 neither sends nor decodes.

@@ -138,6 +138,9 @@ PeerTable::Verdict PeerTable::verdict_of_all(const Revision& revision,
     if (report != nullptr && !report->has_adopted && !report->detail.empty()) {
       return {.detail = revision.names_of({node}) + " cannot run the revision: " + report->detail};
     }
+    if (report != nullptr && report->outcome == StepOutcome::Pending && nodes.size() == 1 &&
+        !report->detail.empty())
+      return {.detail = revision.names_of({node}) + ' ' + report->detail};
     if (report == nullptr || report->outcome != StepOutcome::Done) missing.insert(node);
   }
   if (missing.empty()) return {StepOutcome::Done};
@@ -156,6 +159,8 @@ PeerTable::Verdict PeerTable::verdict(const Revision& revision, const PrincipalS
     const PrincipalSet joining = revision.nodes_in(NodeStage::Joining);
     return verdict_of_all(revision, (live | joining) - revision.excused);
   }
+  if (step->kind == StepKind::Upgrade)
+    return verdict_of_all(revision, step->nodes - revision.excused);
   if (step->kind == StepKind::Retire) return verdict_of_all(revision, trusted - revision.excused);
   if (step->kind == StepKind::Delete || step->kind == StepKind::RemoveNodes) {
     return {StepOutcome::Done};

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "apps/control/revision/code_rollout.h"
 #include "apps/control/revision/differences.h"
 #include "apps/control/revision/running_change.h"
 #include "apps/service/resp_settings.h"
@@ -21,22 +22,11 @@ std::string joined_by(const char* separator, const std::vector<std::string>& phr
   return text;
 }
 
-bool is_wired_to(const auto& entries, InstanceId target) {
-  return std::ranges::any_of(entries, [&](const auto& entry) {
-    return std::ranges::find(entry.wires, target, &Wire::to) != entry.wires.end();
-  });
-}
-
 struct Inputs {
   const ChangeRequest& request;
   const Survey& survey;
   const DocumentReader& read;
 };
-
-bool is_on_disk(const DefinedObject& object) {
-  const Plugin* store = object.catalogue.find(PARLEY_KIND_STORE, object.entry.store.name);
-  return store != nullptr && (store->descriptor->guarantees & PARLEY_GUARANTEE_DURABLE) != 0;
-}
 
 bool can_record_safeguards(const Revision& next, const Survey& survey) {
   return next.histories || std::ranges::all_of(next.readers().members(), [&](PrincipalId node) {
@@ -64,6 +54,7 @@ class Planner {
              .safeguards = current_.safeguards.value_or(Safeguards{}),
              .applied = current_.applied};
     plan_nodes();
+    pins_builds_ = can_record_safeguards(next_, survey_);
     discard_kept_copies();
     // What happens to an object depends on what happens to its configuration master.
     for (const bool oracles : {true, false}) {
@@ -71,26 +62,31 @@ class Planner {
         if ((object.object.name == "oracle") == oracles) plan_object(object);
       }
     }
+    rollout_.add_shared_plugins();
     plan_programs_and_dapps();
+    plan_rollout();
     for (const InstanceRecord& each : current_.instances) {
       if (!is_kept(each.id)) plan_deletion(each);
     }
-    check_authentication();
+    for (const std::string& each : lost_protections(running_, wanted_)) add_loss(each);
     check_flags();
     check_memory();
     if (!refusals_.empty()) return Error{ErrorCode::Configuration, joined_by("\n", refusals_)};
     const Document& before = current_.documents.back();
+    if (document.is_proposal())
+      document.plugins = pins_builds_ ? rollout_.pins() : pins_of_earlier_release(wanted_.plugins);
     if (next_.steps.empty() && current_.number > 0 && current_.failure.empty() &&
         !request_.changes_settings && before.content == document.content &&
-        before.plugins == wanted_.plugins) {
+        (running_.plugins == wanted_.plugins || before.plugins == document.plugins)) {
       return ChangePlan{.next = current_, .is_new = false, .warnings = std::move(warnings_)};
     }
     order_steps();
     document.principals = next_.principal_names();
     document.instances = numbers_;
     next_.documents.push_back(std::move(document));
-    return ChangePlan{std::move(next_), true, std::move(warnings_), std::move(memory_bytes_),
-                      std::move(losses_)};
+    return ChangePlan{std::move(next_),     true,
+                      std::move(warnings_), std::move(memory_bytes_),
+                      std::move(losses_),   rollout_.edits()};
   }
 
  private:
@@ -100,10 +96,13 @@ class Planner {
 
   /// A source is deleted right after its handover, so that only one object at a time exists twice.
   void order_steps() {
+    std::ranges::stable_partition(
+        next_.steps, [](const PlanStep& step) { return step.kind == StepKind::Upgrade; });
     next_.steps.insert(next_.steps.begin(), {.text = "store the revision on every node"});
     std::ranges::stable_sort(next_.steps, {}, [this](const PlanStep& step) {
       const InstanceRecord* const record = next_.instance(step.instance);
       const bool is_of_successor = record != nullptr && record->stage == InstanceStage::Incoming;
+      if (step.kind == StepKind::Upgrade) return StepKind::AddMember;
       return is_of_successor || step.kind == StepKind::Retire ? StepKind::Handover : step.kind;
     });
   }
@@ -206,14 +205,8 @@ class Planner {
     const DefinedObject now{object, *wanted_.catalogue};
     const std::string obstacle =
         was.immovable_because().empty() ? now.immovable_because() : was.immovable_because();
-    ObjectDifferences found = differences(was, now);
-    for (const std::string& version : found.versions) {
-      if (obstacle.empty()) {
-        found.definition.push_back(version);
-      } else {
-        warnings_.push_back(object.name + ": " + version + " takes effect at each node's restart");
-      }
-    }
+    ObjectDifferences found = differences(was, now, pins_builds_);
+    if (!found.versions.empty()) plan_new_builds(was, now, obstacle.empty(), found);
     if (before->store.name == object.store.name && before->store.config != object.store.config) {
       warnings_.push_back(object.name +
                           ": the store's settings take effect at each node's restart");
@@ -230,6 +223,38 @@ class Planner {
                         joined_by("; ", found.definition) + "): " + obstacle +
                         ". Move its state to a new object or cluster with `parley objects export` "
                         "and `parley objects import`");
+  }
+
+  /// A handover is safe whatever the new code does, but it needs a source that runs.
+  void plan_new_builds(const DefinedObject& was, const DefinedObject& now, bool is_movable,
+                       ObjectDifferences& found) {
+    const std::string& name = now.entry.name;
+    const std::string builds = joined_by("; ", found.versions);
+    const bool is_suspended = std::ranges::any_of(survey_.local, [&](const auto& node) {
+      return std::ranges::count(node.second.suspended, was.entry.instance) > 0;
+    });
+    if (!is_movable && !pins_builds_)
+      return warnings_.push_back(name + ": " + builds + " takes effect at each node's restart");
+    if (!found.definition.empty() || is_listed(request_.renews, name) ||
+        (is_movable && !(is_suspended && pins_builds_)))
+      return found.definition.push_back(builds);
+    const std::string obstacle = replay_obstacle(was, now);
+    if (obstacle.empty()) {
+      warnings_.push_back("the nodes restart one at a time, because " + name +
+                          (is_movable ? " is suspended" : " cannot be handed over"));
+      return rollout_.add_object(was.entry.instance, builds);
+    }
+    found.definition.push_back(builds + ", and " + obstacle);
+    if (is_movable) refusals_.push_back("object " + name + " is suspended, so " + obstacle);
+  }
+
+  void plan_rollout() {
+    for (std::string& each : rollout_.warnings()) warnings_.push_back(std::move(each));
+    if (pins_builds_) return rollout_.add_steps(next_);
+    if (running_.plugins == wanted_.plugins) return;
+    warnings_.emplace_back(
+        "until all nodes run this release, only objects and backends with a new version are "
+        "upgraded; other plugins with a new version take effect at each node's restart");
   }
 
   void add_other_reasons(const DefinedObject& was, const ObjectEntry& now,
@@ -360,7 +385,7 @@ class Planner {
   void plan_retirement(const DefinedObject& was, const DefinedObject& now) {
     const std::string& name = now.entry.name;
     const InstanceId source = was.entry.instance;
-    if (is_on_disk(was) && !is_on_disk(now)) {
+    if (was.is_on_disk() && !now.is_on_disk()) {
       add_loss(name + " is no longer stored on disk");
       if (is_listed(request_.deletes, name)) {
         deleted_names_.push_back(name);
@@ -388,16 +413,37 @@ class Planner {
     }
   }
 
+  bool continues_program(const ProgramEntry& now) {
+    const ProgramEntry* const was = running_.deployment.program(id_of(now.name));
+    if (was == nullptr || !has_same_wires(was->wires, now.wires)) return false;
+    const ProgramDifferences found = differences(*was, running_, now, wanted_);
+    if (!found.changes_code) return true;
+    if (!found.obstacle.empty()) program_obstacles_[now.name] = " (" + found.obstacle + ')';
+    if (!found.obstacle.empty() || !pins_builds_ || is_listed(request_.deletes, now.name))
+      return false;
+    rollout_.add_program(*was, now);
+    const std::string loss = state_dropped_by(*was, now);
+    if (!loss.empty()) add_loss(loss);
+    // An absent node might skip this source, and give the old values to one that reuses the names.
+    if (!loss.empty() && !wanted_.deployment.removed().includes(next_.excused))
+      refusals_.push_back(loss + ", so the change needs all nodes");
+    return true;
+  }
+
   void plan_programs_and_dapps() {
     const auto keep_or_start = [&](bool is_same, const std::string& kind, const std::string& name) {
       (is_same ? keep(id_of(name)) : create(name)).document = current_.documents.size();
       if (!is_same) add_step(StepKind::Adopt, "start " + kind + ' ' + name, numbers_.at(name));
     };
+    std::vector<const ProgramEntry*> started;
     for (const ProgramEntry& now : wanted_.deployment.programs) {
-      const ProgramEntry* was = running_.deployment.program(id_of(now.name));
-      keep_or_start(was != nullptr && is_same_program(*was, running_, now, wanted_) &&
-                        has_same_wires(was->wires, now.wires),
-                    "program", now.name);
+      const bool continues = continues_program(now);
+      keep_or_start(continues, "program", now.name);
+      if (!continues) started.push_back(&now);
+    }
+    for (const ProgramEntry* program : started) {
+      if (std::string why = rollout_.conflict_of(*program); pins_builds_ && !why.empty())
+        refusals_.push_back(std::move(why));
     }
     for (const DAppEntry& now : wanted_.deployment.dapps) {
       const DAppEntry* was = dapp_of(running_.deployment, id_of(now.name));
@@ -420,7 +466,7 @@ class Planner {
     if (!has_no_data && !is_listed(request_.deletes, record.name)) {
       refusals_.push_back(
           what + (is_replaced ? " has changed, and would start empty" : " is not in the file") +
-          "; to delete its data, add --delete " + record.name);
+          program_obstacles_[record.name] + "; to delete its data, add --delete " + record.name);
     }
     const std::string text = (is_replaced ? "delete the previous " : "delete ") + what;
     add_step(is_object ? StepKind::Delete : StepKind::Adopt, text, record.id);
@@ -435,25 +481,6 @@ class Planner {
   void add_loss(const std::string& text) {
     warnings_.push_back(text);
     losses_.push_back(text);
-  }
-
-  void check_authentication() {
-    const auto authenticates = [](const Contents& file) {
-      return std::ranges::all_of(
-          file.deployment.authentication, [&](const AuthenticationRule& rule) {
-            return std::ranges::all_of(rule.mechanisms, [&](const PluginUse& use) {
-              const Plugin* const plugin =
-                  file.catalogue->find(PARLEY_KIND_AUTHENTICATOR, use.name);
-              return plugin != nullptr &&
-                     (plugin->descriptor->guarantees & PARLEY_GUARANTEE_NEEDS_PRIVATE_LINK) == 0;
-            });
-          });
-    };
-    if (authenticates(running_) && !authenticates(wanted_))
-      add_loss("nodes no longer authenticate all of their messages");
-    if (!resp_of(running_.deployment).auth_file.empty() &&
-        resp_of(wanted_.deployment).auth_file.empty())
-      add_loss("clients no longer need the password");
   }
 
   void check_flags() {
@@ -485,6 +512,9 @@ class Planner {
   const Contents& running_;
   const Contents& wanted_;
   Revision next_;
+  RolloutPlanner rollout_{current_, survey_, running_, wanted_};
+  bool pins_builds_ = false;  ///< No node runs release 0.3.0, which compares only versions.
+  std::map<std::string, std::string> program_obstacles_;
   std::vector<InstanceId> kept_;  ///< They stay, or are handed over.
   std::map<std::string, InstanceId> numbers_;
   std::vector<std::string> deleted_names_;
@@ -515,12 +545,13 @@ Result<ChangePlan> plan_document(const Revision& current, Document document, con
   document.principals = current.principal_names();
   const Result<Contents> wanted = inputs.read(document);
   if (!wanted) return wanted.error();
-  document.plugins = wanted->plugins;
   const auto plan_from = [&](const Revision& from) {
     return plan_steps(from, document, *wanted, inputs);
   };
   if (current.step() == nullptr) return plan_from(current);
-  if (repeats_change(current, inputs.request, document))
+  const Result<Contents> applied = inputs.read(current.documents.back());
+  if (applied && applied->plugins == wanted->plugins &&
+      repeats_change(current, inputs.request, document))
     return resume_change(current, inputs.request);
   return supersede_change(current, inputs.survey.is_stuck, plan_from);
 }
@@ -529,7 +560,8 @@ Result<ChangePlan> plan_document(const Revision& current, Document document, con
 
 Result<ChangePlan> plan_change(const Revision& current, const ChangeRequest& request,
                                const Survey& survey, const DocumentReader& read) {
-  return plan_document(current, {.content = request.content}, {request, survey, read});
+  return plan_document(current, {.content = request.content, .plugins = request.plugins},
+                       {request, survey, read});
 }
 
 Result<ChangePlan> plan_member_change(const Revision& current, const std::string& object,

@@ -17,6 +17,7 @@ struct ChangeRequest {
   std::vector<std::string> without{};
   /// It makes a new revision even of the same file, as a new password does. Not transmitted.
   bool changes_settings = false;
+  PluginPins plugins{};  ///< Builds to take in place of the installed ones. Not transmitted.
 };
 
 struct ChangePlan {

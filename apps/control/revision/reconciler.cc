@@ -28,7 +28,8 @@ Reconciler::Reconciler(ObjectService& service, ReconcilerHost& host,
       self_(service.self()),
       registry_(std::move(stored)),
       peers_(service.tables().deployment),
-      runner_(service, std::move(progress), options.retire_after),
+      runner_(service, std::move(progress), options.retire_after,
+              [&host](Duration waited) { return host.awaited_after_upgrade(waited); }),
       timer_(service.driver().make_timer([this] { on_tick(); })),
       started_at_(now()),
       stored_(registry_.decided()),
@@ -325,6 +326,7 @@ void Reconciler::on_checked(PrincipalId from, const RegistryMessage& message) {
   if (!submission_ || message.ballot.nonce != submission_->nonce) return;
   if (!submission_->unchecked.contains(from)) return;
   submission_->unchecked.erase(from);
+  if (submission_->has_new_code) submission_->deadline = now() + options_.request_time_max;
   if (message.payload.empty()) return;
   service_.driver().mark(CoverageMark::RevisionObjected);
   const std::string objection{text_of(message.payload).substr(0, detail_size_max)};
@@ -399,12 +401,18 @@ void Reconciler::begin_submission(const Revision& next, const PrincipalSet& chec
     refusal = {ErrorCode::Unavailable,
                "nothing was changed: the first apply needs a majority of the first instance's "
                "nodes to have the later objects, and to be deciding on no other change"};
-  } else if (next.safeguards && !next.safeguards->kept.empty() && !next.histories) {
+  } else if (!next.histories &&
+             ((next.safeguards && !next.safeguards->kept.empty()) ||
+              (next.changes_code() && next.documents.back().plugins.contains(all_pinned)))) {
     refusal = {ErrorCode::Unavailable, "a node has gone silent since the plan; repeat the command"};
   }
   if (refusal) return service_.driver().post([done, refusal] { done(*refusal); });
-  submission_ = Submission{encode_revision(next), service_.driver().draw_number(), checkers,
-                           now() + options_.request_time_max, std::move(done)};
+  submission_ = Submission{encode_revision(next),
+                           service_.driver().draw_number(),
+                           checkers,
+                           now() + options_.request_time_max,
+                           std::move(done),
+                           next.changes_code()};
   watch();
 }
 
@@ -426,7 +434,9 @@ void Reconciler::continue_submission() {
                                           " has confirmed the revision; it may still take effect"});
   }
   if (unchecked.empty()) return propose(submission_->value);
-  unchecked.for_each([&](PrincipalId node) {
+  const PrincipalSet asked =
+      submission_->has_new_code ? PrincipalSet{unchecked.members().front()} : unchecked;
+  asked.for_each([&](PrincipalId node) {
     send(node, {ReconcilerMessage::Check,
                 registry_.version(),
                 {0, submission_->nonce},

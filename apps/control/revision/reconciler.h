@@ -28,6 +28,8 @@ class ReconcilerHost {
   virtual void adopt(SharedRevision revision, bool check_only, Done done) = 0;
   virtual std::uint64_t memory_free_bytes() { return 0; }
   virtual LocalFacts local_facts() { return {}; }
+  /// As StepRunner::UpgradeCheck.
+  virtual std::string awaited_after_upgrade(Duration /*since_adoption*/) { return {}; }
   /// It is up to date. Null if the node does not guard its revision.
   virtual IdentityGuard* identity() = 0;
   /// Called when a new version has been stored.
@@ -84,6 +86,7 @@ class Reconciler {
     PrincipalSet unchecked;
     Duration deadline;
     Done done;
+    bool has_new_code;  ///< The nodes then check it one at a time.
   };
   struct PendingSurvey {
     Duration since;

@@ -28,10 +28,14 @@ auto fields_of(MaybeConst<Safeguards> auto& s) {
 auto fields_of(MaybeConst<AppliedSettings> auto& a) {
   return std::tie(a.changed_in, a.password_verifier, a.time_ms, a.user);
 }
+auto fields_of(MaybeConst<CodeRollout> auto& c) {
+  return std::tie(c.behind, c.instances, c.plugins);
+}
+
 auto fields_of(MaybeConst<Revision> auto& r) {
   return std::tie(r.number, r.version, r.origin_digest, r.documents, r.nodes, r.instances,
                   r.deleted, r.reserved_through, r.voters, r.excused, r.steps, r.steps_done,
-                  r.is_cancelling, r.failure, r.histories, r.safeguards, r.applied);
+                  r.is_cancelling, r.failure, r.histories, r.safeguards, r.applied, r.rollout);
 }
 
 namespace {
@@ -42,6 +46,8 @@ bool can_perform(const Revision& revision, const PlanStep& step) {
     case StepKind::Adopt:
     case StepKind::RemoveNodes:
       return true;
+    case StepKind::Upgrade:
+      return revision.rollout && step.nodes.size() == 1;
     case StepKind::AddMember:
     case StepKind::RemoveMember:
       return instance != nullptr && step.nodes.size() == 1;
@@ -71,6 +77,9 @@ bool is_well_formed(const Revision& revision) {
     const bool is_pending = revision.failure.empty() && i >= revision.steps_done;
     if (is_pending && !can_perform(revision, revision.steps[i])) return false;
   }
+  for (const auto& [node, document] : revision.rollout.value_or(CodeRollout{}).behind) {
+    if (!all.contains(node) || document >= revision.documents.size()) return false;
+  }
   return all.size() == revision.nodes.size() && all.includes(named) && !revision.voters.empty() &&
          !revision.documents.empty() && revision.steps_done <= revision.steps.size();
 }
@@ -78,6 +87,7 @@ bool is_well_formed(const Revision& revision) {
 /// Drops what only the change needed.
 void conclude_change(Revision& revision) {
   revision.is_cancelling = false;
+  revision.rollout.reset();
   revision.documents.erase(revision.documents.begin(), revision.documents.end() - 1);
   for (InstanceRecord& each : revision.instances) {
     each.document = 0;
@@ -95,6 +105,27 @@ bool Revision::withholds_release() const {
 bool Revision::is_abandonable() const {
   if (step() == nullptr || step()->kind == StepKind::Retire) return false;
   return step()->kind != StepKind::Handover || withholds_release();
+}
+
+std::optional<std::uint64_t> Revision::earlier_code(const PrincipalSet& process) const {
+  const auto is_behind = [&](PrincipalId node) {
+    const bool upgrades_now =
+        step() != nullptr && step()->kind == StepKind::Upgrade && step()->nodes.contains(node);
+    return rollout->behind.contains(node) && !upgrades_now;
+  };
+  const std::vector<PrincipalId> all = process.members();
+  if (!rollout || all.empty() || !std::ranges::all_of(all, is_behind)) return std::nullopt;
+  return rollout->behind.at(all.front());
+}
+
+bool Revision::changes_code() const {
+  const auto has_other_plugins = [&](const Document& each) {
+    return std::ranges::any_of(documents.back().plugins, [&](const auto& pin) {
+      return pin.first != all_pinned &&
+             (!each.plugins.contains(pin.first) || each.plugins.at(pin.first) != pin.second);
+    });
+  };
+  return rollout || std::ranges::any_of(documents, has_other_plugins);
 }
 
 const InstanceRecord* Revision::instance(InstanceId id) const {
@@ -192,6 +223,9 @@ Revision after_step(Revision revision) {
       step.nodes.for_each(
           [&](PrincipalId id) { revision.nodes[id.value].stage = NodeStage::Removed; });
       break;
+    case StepKind::Upgrade:
+      revision.rollout->behind.erase(step.nodes.members().front());
+      break;
   }
   if (revision.step() == nullptr) conclude_change(revision);
   return revision;
@@ -224,16 +258,28 @@ Revision after_authorization(Revision revision) {
 
 /// A decoder tells the optional fields apart by their position, so none may follow a missing one.
 Bytes encode_revision(const Revision& revision) {
-  if (revision.safeguards ? revision.histories.has_value() : !revision.applied)
+  const bool needs_applied = revision.applied || revision.rollout;
+  if (revision.applied.has_value() == needs_applied &&
+      (revision.safeguards ? revision.histories.has_value() : !needs_applied))
     return encode_fields(revision);
   Revision encodable = revision;
   if (revision.histories) {
-    encodable.safeguards.emplace();
+    if (!encodable.safeguards) encodable.safeguards.emplace();
+    if (!encodable.applied) encodable.applied.emplace();
   } else {  // Some node cannot decode any of them yet.
     encodable.safeguards.reset();
     encodable.applied.reset();
+    encodable.rollout.reset();
   }
   return encode_fields(encodable);
+}
+
+Bytes encode_document(const Document& document) {
+  return encode_fields(document);
+}
+
+std::optional<Document> decode_document(ByteView bytes) {
+  return decode_fields<Document>(bytes);
 }
 
 std::optional<Revision> decode_revision(ByteView bytes) {

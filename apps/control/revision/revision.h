@@ -11,6 +11,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/control/revision/plugin_pin.h"
 #include "core/base/bytes.h"
 #include "core/base/principal_set.h"
 
@@ -25,10 +26,15 @@ struct Document {
   std::vector<std::string> principals{};
   /// An object keeps the number of its first instance here.
   std::map<std::string, InstanceId> instances{};
-  /// The versions of the user's plugins, by kind and name, as in "object tally".
-  std::map<std::string, std::string> plugins{};
+  PluginPins plugins{};
   std::map<std::string, std::vector<PrincipalId>> members{};  ///< As in Numbering.
+
+  /// A file that has not been planned yet has no numbers.
+  bool is_proposal() const { return instances.empty(); }
 };
+
+Bytes encode_document(const Document& document);
+std::optional<Document> decode_document(ByteView bytes);
 
 enum class NodeStage : std::uint8_t { Joining, Joined, Removed };
 
@@ -63,6 +69,7 @@ enum class StepKind : std::uint8_t {
   RemoveMember,
   Delete,
   RemoveNodes,
+  Upgrade,  ///< One node changes to the code of the last document.
 };
 
 struct PlanStep {
@@ -94,6 +101,14 @@ struct AppliedSettings {
   std::string user{};               ///< and by whom.
 };
 
+/// The code that nodes adopt one at a time, without a handover.
+struct CodeRollout {
+  /// The nodes that have not adopted it yet, each with the document whose code it runs.
+  std::map<PrincipalId, std::uint64_t> behind{};
+  std::vector<InstanceId> instances{};
+  std::vector<std::string> plugins{};  ///< By plugin_key.
+};
+
 struct Revision {
   std::uint64_t number = 0;           ///< 0: the deployment file, before the first apply.
   std::uint64_t version = 0;          ///< Counts the decisions of the registry.
@@ -113,6 +128,7 @@ struct Revision {
   std::optional<HistoryIds> histories{};
   std::optional<Safeguards> safeguards{};    ///< Only together with `histories`.
   std::optional<AppliedSettings> applied{};  ///< Likewise.
+  std::optional<CodeRollout> rollout{};      ///< Likewise.
 
   /// Null unless a change is in progress.
   const PlanStep* step() const {
@@ -122,6 +138,11 @@ struct Revision {
   bool withholds_release() const;
   /// Whether the registry can abandon the change in progress without an answer from any object.
   bool is_abandonable() const;
+  /// The document whose code a process with these nodes runs. Nullopt: the last one.
+  std::optional<std::uint64_t> earlier_code(const PrincipalSet& process) const;
+  /// Whether its documents differ in their code.
+  bool changes_code() const;
+
   const InstanceRecord* instance(InstanceId id) const;
   InstanceRecord* instance(InstanceId id);
   const InstanceRecord* current(std::string_view name) const;

@@ -4,6 +4,8 @@
 #include "apps/control/revision/registry_frames.h"
 #include "apps/control/revision/revision_file.h"
 #include "apps/service/coverage_mark.h"
+#include "core/kernel/node.h"
+#include "oracle/hierarchy/hierarchy_health.h"
 
 namespace parley::revision {
 namespace {
@@ -44,7 +46,32 @@ RevisionControl::RevisionControl(NodeEnvironment& environment, MemberChanger::Pr
 LocalFacts RevisionControl::local_facts() {
   LocalFacts facts = loader_.local_facts();
   facts.followed_file = followed_file_;
+  for (const ObjectEntry& object : environment_.tables().deployment.objects) {
+    if (object.hosts().contains(environment_.self()) &&
+        environment_.kernel().suspension(object.instance) != nullptr)
+      facts.suspended.push_back(object.instance);
+  }
+  for (const ProgramEntry& program : environment_.tables().deployment.programs)
+    facts.program_codes[program.instance] = environment_.tables().instance(program.instance)->code;
   return facts;
+}
+
+/// The next node must not go while this one is catching up. But a hierarchy whose protocols have
+/// changed admits nobody until all components have them, so the wait is bounded.
+std::string RevisionControl::awaited_after_upgrade(Duration since_adoption) {
+  constexpr Duration observed_for = 500ms;
+  constexpr Duration catch_up_max = 5s;
+  if (loader_.local_facts().has_outdated_objects) return "has to restart";
+  const Node& kernel = environment_.kernel();
+  const auto is_catching_up = [&](const InstanceRoute& route) {
+    const Machine* const machine = kernel.machine(route.id);
+    return machine != nullptr && (kernel.participation(route.id) != Participation::Voting ||
+                                  !hierarchy_unready_reason(*machine).empty());
+  };
+  if (since_adoption < catch_up_max &&
+      std::ranges::any_of(environment_.tables().instances, is_catching_up))
+    return "is catching up";
+  return since_adoption < observed_for ? "runs the new code" : "";
 }
 
 IdentityGuard* RevisionControl::identity() {
@@ -99,8 +126,14 @@ void RevisionControl::store(const RegistryState& state, Done done) {
 }
 
 void RevisionControl::adopt(SharedRevision revision, bool check_only, Done done) {
-  loader_.adopt(std::move(revision), check_only, [this, check_only, done](const Status& status) {
+  const bool pins_builds = revision->documents.back().plugins.contains(all_pinned);
+  loader_.adopt(std::move(revision), check_only, [=, this](const Status& status) {
     if (!check_only && status) environment_.mark(CoverageMark::RevisionAdopted);
+    if (!check_only && status && pins_builds && loader_.local_facts().has_outdated_objects) {
+      environment_.log(LogLevel::Warning, environment_.restart()
+                                              ? "restarting, to give an object its new code"
+                                              : "an object gets its new code at the next start");
+    }
     if (!check_only && !status &&
         std::exchange(logged_, status.error().message) != status.error().message)
       environment_.log_with_data("cannot run the cluster's revision yet", ": " + logged_);
@@ -164,6 +197,7 @@ void RevisionControl::on_stored(const Revision& revision) {
 }
 
 void RevisionControl::add_to(dashboard::NodeReport& report) const {
+  report.unapplied_plugins = loader_.local_facts().unapplied_plugins;
   const ChangeProgress progress = reconciler_.progress();
   if (progress.revision == nullptr) return;
   report.revision = progress.revision->number;

@@ -27,6 +27,8 @@ class RevisionLoader {
   virtual void adopt(SharedRevision revision, bool check_only, Done done) = 0;
   /// `current` is null before the first apply.
   virtual void plan(SharedRevision current, Planning planning, bool will_apply, Planned done) = 0;
+  /// The tables of one document, for the code that wrote a program's log. It blocks.
+  virtual Result<std::shared_ptr<const Tables>> tables_of(const Document& document) = 0;
   /// 0: unknown.
   virtual std::uint64_t memory_free_bytes() = 0;
   virtual LocalFacts local_facts() { return {}; }
@@ -67,6 +69,7 @@ class RevisionControl final : private ReconcilerHost {
   void adopt(SharedRevision revision, bool check_only, Done done) override;
   std::uint64_t memory_free_bytes() override { return loader_.memory_free_bytes(); }
   LocalFacts local_facts() override;
+  std::string awaited_after_upgrade(Duration since_adoption) override;
   IdentityGuard* identity() override;
   void poll();
   void on_stored(const Revision& revision) override;

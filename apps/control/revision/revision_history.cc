@@ -9,9 +9,10 @@ namespace parley::revision {
 
 constexpr std::string_view history_folder = "applied.files";
 
-PastRevision past_revision_of(const Revision& revision) {
+PastRevision past_revision_of(const Revision& revision, PluginPins builds) {
   const AppliedSettings applied = revision.applied.value_or(AppliedSettings{});
-  return {revision.number, revision.documents.back().content, applied.time_ms, applied.user};
+  return {revision.number, revision.documents.back().content, applied.time_ms, applied.user,
+          std::move(builds)};
 }
 
 Status add_to_history(const FilePath& directory, const PastRevision& revision) {

@@ -17,13 +17,14 @@ struct PastRevision {
   std::string content{};      ///< As in Document.
   std::uint64_t time_ms = 0;  ///< 0: unknown, like an empty user.
   std::string user{};
+  std::optional<PluginPins> plugins{};  ///< The builds that this node ran with it.
 };
 
 auto fields_of(MaybeConst<PastRevision> auto& p) {
-  return std::tie(p.number, p.content, p.time_ms, p.user);
+  return std::tie(p.number, p.content, p.time_ms, p.user, p.plugins);
 }
 
-PastRevision past_revision_of(const Revision& revision);
+PastRevision past_revision_of(const Revision& revision, PluginPins builds);
 /// Does nothing if the directory has the revision already. Otherwise it also drops the oldest.
 Status add_to_history(const FilePath& directory, const PastRevision& revision);
 /// The oldest is first.

@@ -27,9 +27,8 @@ bool repeats_change(const Revision& current, const ChangeRequest& request,
     });
   };
   const Document& applied = current.documents.back();
-  return applied.content == document.content && applied.plugins == document.plugins &&
-         applied.members == document.members && !request.changes_settings &&
-         std::ranges::all_of(request.renews, is_handed_over);
+  return applied.content == document.content && applied.members == document.members &&
+         !request.changes_settings && std::ranges::all_of(request.renews, is_handed_over);
 }
 
 Result<ChangePlan> resume_change(const Revision& current, const ChangeRequest& request) {

@@ -13,7 +13,7 @@ Status excuse(Revision& revision, const std::vector<std::string>& names);
 
 // Precondition of the following: `current` has a step.
 
-/// `document` is that of the request.
+/// `document` is that of the request, and has the same builds of the plugins.
 bool repeats_change(const Revision& current, const ChangeRequest& request,
                     const Document& document);
 /// A repeated command may excuse more nodes.

@@ -8,11 +8,12 @@
 namespace parley::revision {
 
 StepRunner::StepRunner(ObjectService& service, MemberChanger::Progress progress,
-                       Duration retire_after)
+                       Duration retire_after, UpgradeCheck upgrade_check)
     : service_(service),
       changer_(service.driver(), service.tables(), std::move(progress)),
       cancelled_(service),
-      retire_after_(retire_after) {}
+      retire_after_(retire_after),
+      upgrade_check_(std::move(upgrade_check)) {}
 
 void StepRunner::run(const Revision& revision, bool is_confirmed) {
   if (revision.version != version_) {
@@ -28,6 +29,11 @@ void StepRunner::run(const Revision& revision, bool is_confirmed) {
       return hand_over(revision, step->instance);
     case StepKind::Retire:
       return retire(revision, step->instance);
+    case StepKind::Upgrade:
+      if (!step->nodes.contains(service_.self())) return;
+      verdict_.detail = upgrade_check_(service_.driver().now() - began_);
+      if (verdict_.detail.empty()) verdict_.outcome = StepOutcome::Done;
+      return;
     case StepKind::AddMember:
     case StepKind::RemoveMember:
       if (is_confirmed && !revision.is_cancelling) change_members(*step);

@@ -16,7 +16,11 @@ namespace parley::revision {
 
 class StepRunner {
  public:
-  StepRunner(ObjectService& service, MemberChanger::Progress progress, Duration retire_after);
+  /// What a node that has run new code for so long still waits for; empty if nothing.
+  using UpgradeCheck = std::function<std::string(Duration since_adoption)>;
+
+  StepRunner(ObjectService& service, MemberChanger::Progress progress, Duration retire_after,
+             UpgradeCheck upgrade_check);
 
   /// Precondition: the node runs this version. Unless the version `is_confirmed` as the latest,
   /// the runner changes no members, because a later revision may want others.
@@ -34,6 +38,7 @@ class StepRunner {
   MemberChanger changer_;
   CancelledHandovers cancelled_;
   Duration retire_after_;
+  UpgradeCheck upgrade_check_;
   std::uint64_t version_ = 0;
   Duration began_{};
   Duration retry_at_{};

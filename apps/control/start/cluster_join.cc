@@ -86,11 +86,13 @@ Result<std::string> ClusterJoin::attempt() {
   const std::optional<ClusterHint> hint =
       latest_of(hints, has_data && (stored == nullptr || number));
   const std::optional<PrincipalId> listed = hint ? number_in(*hint) : std::nullopt;
-  // After it has booted, the node can learn only from the peers that its revision names.
+  // After it has booted, the node can learn only from the peers that its revision names. And it
+  // may not get that far with code that it lacks, or that kills it.
   const bool keeps_revision =
       hint && number &&
       (hint->revision < stored->number ||
-       (listed == number && hint->principals.size() <= stored->nodes.size()));
+       (listed == number && hint->principals.size() <= stored->nodes.size() &&
+        !stored->changes_code()));
   const bool needs_none = hint && hint->revision == 0 && stored == nullptr &&
                           (has_data || listed || only_adds_nodes(*hint));
   if (needs_none && !has_data) {
@@ -98,6 +100,11 @@ Result<std::string> ClusterJoin::attempt() {
   }
   if ((!hint && !must_wait) || keeps_revision || needs_none) return std::string{};
   has_met_cluster_ = true;
+  if (!hint && stored == nullptr) {
+    return wait(CoverageMark::JoinWaitsForPeers,
+                "no peer in this node's file answers any more. If they have been replaced, copy "
+                "the current file and keys to this host, and restart the node");
+  }
   if (!hint || !listed || hint->revision == 0) {
     return wait(CoverageMark::JoinWaitsForApply,
                 "the cluster does not list this node; waiting for `parley apply` to add it");

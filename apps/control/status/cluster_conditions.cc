@@ -47,6 +47,9 @@ void warn_of_node(const std::string& node, const NodeReport& report, Conditions&
                                   : "expires within " +
                                         quantity(static_cast<std::size_t>(days) + 1, "day"))});
   }
+  add_listed(out, ConditionKind::PluginNotApplied,
+             ("A changed plugin file on " + node + " awaits an apply: ").c_str(),
+             report.unapplied_plugins);
   for (const BackupAge& backup : report.backups) {
     if (backup.is_late)
       out.push_back({ConditionKind::BackupLate, backup.object,

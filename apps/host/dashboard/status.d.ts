@@ -79,6 +79,7 @@ export interface NodeReport {
   revision_refused: boolean;
   refused_for_memory: boolean;
   refuses_clients: boolean;
+  unapplied_plugins: string[];
   instances: InstanceView[];
   plugins: LoadedPlugin[];
   load: LoadSeries;

@@ -34,7 +34,7 @@ struct ClientUsage {
   std::map<std::string, std::uint64_t> commands{};   ///< By name.
   std::map<std::string, std::uint64_t> errors{};     ///< By the code of the reply.
   std::optional<std::int64_t> certificate_expiry{};  ///< In seconds since the Unix epoch.
-  bool refuses_clients = false;  ///< As in NodeReport.
+  bool refuses_clients = false;                      ///< As in NodeReport.
 };
 
 class Links;

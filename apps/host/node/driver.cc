@@ -153,7 +153,7 @@ void Driver::reload(const Reload& next) {
   checks_.grow(next.tables->deployment.principals.size());
   reporter_->reload(next);
   count_recovered(next.recovered, statistics_);
-  step(next);
+  step_now(next);
   for (const InstanceRoute& instance : next.tables->instances) {
     const SharedMembership membership = node_.membership(instance.id);
     if (membership && membership->members.contains(parts_.self)) begin_reports(instance.id);
@@ -193,17 +193,24 @@ void Driver::tell(InstanceId instance, PortId port, ByteView value) {
   step_now(Request{instance, unanswered, port, value});
 }
 
-void Driver::step(const NodeInput& input) {
+void Driver::catch_up() {
   if (failed_) return;
   const auto now = SteadyClock::now();
   if (before_input_) before_input_(now);
+  reporter_->report_if_late(now);
+  fire_due_timers(now);
+}
+
+void Driver::step(const NodeInput& input) {
+  if (failed_) return;
   // A process that slept past the end of its lease must know before it answers:
   // whatever came in meanwhile is newer than a timer that was due.
   const bool may_wait =
       std::holds_alternative<NodeTimerFired>(input) || std::holds_alternative<Boot>(input);
   if (!may_wait) {
-    reporter_->report_if_late(now);
-    fire_due_timers(now);
+    catch_up();
+  } else if (before_input_) {
+    before_input_(SteadyClock::now());
   }
   step_now(input);
 }
@@ -236,6 +243,18 @@ void Driver::step_now(const NodeInput& input) {
   }
   if (syncing_.blocks) return wait_with(syncing_);
   perform(output_);
+}
+
+const std::vector<StoreChange>& Driver::await_store() {
+  parts_.committer.await();
+  return next_.output.persists;
+}
+
+void Driver::write(std::vector<StoreChange> changes) {
+  output_.clear();
+  output_.persists = std::move(changes);
+  take_writes();
+  output_.clear();
 }
 
 void Driver::take_writes() {

@@ -132,8 +132,16 @@ class Driver final : public LinkReceiver, private Chooser {
 
   void request(InstanceId instance, PortId port, ByteView value, Duration deadline, Answer answer);
   void change_membership(InstanceId instance, SharedMembership membership);
-  /// The node steps with it. Parts::tables and Parts::keys stay those of its start.
+  /// Fires the timers that are due.
+  void catch_up();
+  /// The node steps with it, and with nothing before it: a program whose state has been carried
+  /// over must take no further step. Parts::tables and Parts::keys stay those of the node's start.
   void reload(const Reload& next);
+  /// Blocks until the store has the batch that is being written. Returns the changes that follow
+  /// it.
+  const std::vector<StoreChange>& await_store();
+  /// As if a step had made these blocking writes. The next step begins their commit.
+  void write(std::vector<StoreChange> changes);
   /// Ends the node with Parts::failed. If a step is running, none of its output is performed.
   void fail(const Error& error);
 

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/node/host_environment.h"
+#include "apps/host/storage/log_mirror.h"
 
 #include <algorithm>
 
@@ -17,6 +18,15 @@ StorageActivity HostEnvironment::storage() const {
           .has_failed = parts_.driver.has_failed(),
           .awaited = reserve == nullptr ? nullptr : reserve->awaited(),
           .is_durable = parts_.stores.durable()};
+}
+
+Result<Recovered> HostEnvironment::read_log(InstanceId instance) {
+  const std::vector<StoreChange>& waiting = parts_.driver.await_store();
+  Result<Recovered> log = parts_.stores.read_log(instance);
+  for (const StoreChange& change : waiting) {
+    if (log && change.instance == instance) apply_change(change.persist, *log);
+  }
+  return log;
 }
 
 bool HostEnvironment::has_noted(InstanceId instance, std::string_view ending) const {

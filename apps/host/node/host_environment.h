@@ -23,7 +23,7 @@ class HostEnvironment final : public NodeEnvironment, private HostLog {
     ObjectService& service;
     Driver& driver;
     Links& links;
-    const Stores& stores;
+    Stores& stores;
     const CallMonitor& calls;
     FilePath directory;
     std::shared_ptr<revision::RevisionLoader> revisions;
@@ -45,6 +45,10 @@ class HostEnvironment final : public NodeEnvironment, private HostLog {
   bool rejects(PrincipalId peer, InstanceId instance) const override;
   StorageActivity storage() const override;
   FilePath directory() const override { return parts_.directory; }
+  Result<Recovered> read_log(InstanceId instance) override;
+  void write_log(std::vector<StoreChange> changes) override {
+    parts_.driver.write(std::move(changes));
+  }
   DiskMonitor& disk() override { return disk_; }
   StoreInspector& store_inspector() override { return scrubber_; }
   BackupQueue& backup_queue() override { return backups_ ? *backups_ : backups_.emplace(); }

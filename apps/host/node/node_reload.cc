@@ -63,7 +63,8 @@ Result<NodeRuntime::ApplyReload> NodeRuntime::prepare_reload(const Deployment& d
   }};
 }
 
-void NodeRuntime::use_tables(const Reload& next) {
+void NodeRuntime::use_tables(Reload next) {
+  driver_->catch_up();
   if (driver_->has_failed()) return;
   const bool has_grown = next.tables->instances.size() > tables_.instances.size();
   live_.follow(next.tables);

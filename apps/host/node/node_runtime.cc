@@ -113,7 +113,7 @@ Status NodeRuntime::open_control() {
   std::shared_ptr<revision::RevisionService> revisions;
   if (setup_.revisions != nullptr) {
     revisions = std::make_shared<revision::RevisionService>(revision::RevisionService::Parts{
-        loop_, *setup_.host_loop, *setup_.revisions, setup_.reload});
+        loop_, *setup_.host_loop, *setup_.revisions, setup_.reload, objects_->service()});
   }
   environment_ = std::make_unique<HostEnvironment>(HostEnvironment::Parts{
       loop_, objects_->service(), *driver_, *links_, *stores_, *calls_, local_file(directory()),

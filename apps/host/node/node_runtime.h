@@ -86,7 +86,7 @@ class NodeRuntime {
   /// For Stores::add_instances and Stores::erase_deleted, on the host's thread.
   Stores& stores() { return *stores_; }
   /// On the node's thread. Gives all parts of the node the tables and keys of `next`.
-  void use_tables(const Reload& next);
+  void use_tables(Reload next);
   /// On the node's thread.
   void count_refused_reload() { reload_status_.on_reload(false); }
   /// On the node's thread. Updates the list of keys that a reload must keep.

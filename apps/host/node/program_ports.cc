@@ -80,6 +80,7 @@ void ProgramPorts::follow_tables() {
   for (auto later = played_.begin(); later != played_.end();) {
     const auto each = later++;
     if (const InstanceRoute* const route = tables_.instance(each->first)) {
+      if (each->second.code != route->code) renew(each->second, *route);
       each->second.route = route;
     } else {
       answer_waiting(each->second);
@@ -95,6 +96,20 @@ void ProgramPorts::follow_tables() {
   }
 }
 
+/// The program has other code now. Clients that follow its outputs keep their places.
+void ProgramPorts::renew(Played& played, const InstanceRoute& route) const {
+  for (Event& event : played.events) {
+    if (event.json.empty()) event.json = event_json("output", words_of(played, event.told));
+  }
+  Played next = play(route);
+  played.code = next.code;
+  played.is_upgraded = true;
+  played.role = route.role_of(self_);
+  played.syntax = std::move(next.syntax);
+  played.transitions = std::move(next.transitions);
+  played.declares_ports = next.declares_ports;
+}
+
 const ProgramEntry& ProgramPorts::entry_of(const InstanceRoute& route) const {
   return *tables_.deployment.program(route.id);
 }
@@ -104,7 +119,7 @@ const ProgramFactory& ProgramPorts::program_of(const InstanceRoute& route) const
 }
 
 ProgramPorts::Played ProgramPorts::play(const InstanceRoute& route) const {
-  Played played{.route = &route};
+  Played played{.route = &route, .code = route.code};
   const ProgramFactory& program = program_of(route);
   played.syntax = loaded_languages().syntax_of(program, entry_of(route), self_, principals_);
   played.declares_ports = program.protocols().empty() && program.source().empty() &&
@@ -211,7 +226,9 @@ void ProgramPorts::on_outputs(const std::vector<NodeOutput::Told>& outputs) {
     }
     Played* played = this->played(told.instance);
     if (played == nullptr) continue;
-    const bool is_internal = played->declares_ports && played->syntax != nullptr &&
+    // An output that the syntax lacks is for `feeds`, or comes from code that has been upgraded.
+    const bool is_internal = played->syntax != nullptr &&
+                             (played->declares_ports || played->is_upgraded) &&
                              told.port.value >= played->syntax->outputs_count();
     if (const char* loss = loss_upcall_name(told.port)) {
       add_event(*played, std::string_view{loss}.substr(1), describe_loss(told.port, told.value));

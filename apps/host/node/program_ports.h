@@ -71,6 +71,7 @@ class ProgramPorts final : public ProgramWatcher {
   /// A program that this node plays a role of.
   struct Played {
     const InstanceRoute* route = nullptr;
+    std::uint64_t code = 0;  ///< Of the route from which the rest was made.
     const RoleMembers* role = nullptr;
     /// Of its source, for words; without one there are bytes only.
     std::unique_ptr<const ProgramSyntax> syntax{};
@@ -79,6 +80,7 @@ class ProgramPorts final : public ProgramWatcher {
     std::size_t events_bytes = 0;
     /// It has no source but declares its ports. Outputs that it does not declare are for `feeds`.
     bool declares_ports = false;
+    bool is_upgraded = false;
     std::uint64_t last = 0;
     std::vector<Waiting> waiting{};
     bool answering = false;  ///< Soon, with all that this wake-up brings.
@@ -91,6 +93,7 @@ class ProgramPorts final : public ProgramWatcher {
   const ProgramEntry& entry_of(const InstanceRoute& route) const;
   const ProgramFactory& program_of(const InstanceRoute& route) const;
   Played play(const InstanceRoute& route) const;
+  void renew(Played& played, const InstanceRoute& route) const;
   Played* played(InstanceId id);
   void warn(Played& played, const Note& note);
   void warn_of_undefined(Played& played, const Note& note);

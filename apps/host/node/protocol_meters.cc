@@ -37,14 +37,16 @@ void ProtocolMeters::watch(const Tables& tables, const Node& node) {
     const RoleMachine* machine = role_machine_of(node.machine(route.id));
     if (machine == nullptr || !route.hosts.contains(node.self())) continue;
     if (const auto known = std::ranges::find(earlier_roles, route.id, &WatchedRole::instance);
-        known != earlier_roles.end()) {
+        known != earlier_roles.end() && known->code == route.code) {
       roles_.emplace_back(*known).first_transition = transitions_.size();
       std::ranges::copy_if(earlier, std::back_inserter(transitions_),
                            [&](const Transition& each) { return each.instance == route.id; });
       continue;
     }
-    roles_.push_back(
-        {.instance = route.id, .machine = machine, .first_transition = transitions_.size()});
+    roles_.push_back({.instance = route.id,
+                      .code = route.code,
+                      .machine = machine,
+                      .first_transition = transitions_.size()});
     for (const TransitionShape& shape : machine->shape().transitions) {
       transitions_.push_back({.instance = route.id, .name = shape.name, .fired = shape.fired});
     }
@@ -60,6 +62,7 @@ void ProtocolMeters::on_step(const NodeInput& input, const NodeOutput& output) {
   dapps_.on_notes(output.notes);
   if (roles_.empty()) return;
   for (const NodeOutput::Noted& noted : output.notes) count_firing(noted);
+  if (std::holds_alternative<Reload>(input)) return;  // An upgrade replaces the machine.
   for (WatchedRole& role : roles_) time_firings(role);
 }
 

@@ -42,6 +42,7 @@ class ProtocolMeters {
  private:
   struct WatchedRole {
     InstanceId instance;
+    std::uint64_t code = 0;  ///< As in InstanceRoute.
     const RoleMachine* machine = nullptr;
     std::size_t first_transition = 0;  ///< Index into `transitions_`.
     std::uint64_t matches_seen = 0;

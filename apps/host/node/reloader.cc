@@ -4,6 +4,8 @@
 #include <utility>
 
 #include "apps/assembly/make_tables.h"
+#include "apps/assembly/plugin_uses.h"
+#include "apps/assembly/program_upgrade.h"
 #include "apps/assembly/reload_rules.h"
 #include "apps/checkers/trace/settings.h"
 #include "apps/host/keys/key_epochs.h"
@@ -11,6 +13,7 @@
 #include "apps/host/keys/proof_keys.h"
 #include "apps/host/node/node_runtime.h"
 #include "apps/host/os/log.h"
+#include "apps/host/revision/revision_source.h"
 #include "apps/host/storage/local_record.h"
 
 namespace parley {
@@ -58,16 +61,22 @@ Result<std::shared_ptr<const Tables>> tables_to_run(const Tables& running, const
     const ObjectEntry* const known = running.deployment.object(object.instance);
     object.plugins = known != nullptr ? own_plugins(running, *known) : own_plugins(next, object);
   }
+  const auto upgrades = [&](const std::string& source) {
+    return std::ranges::any_of(deployment.programs, [&](const ProgramEntry& each) {
+      const InstanceRoute* const was = running.instance(each.instance);
+      return each.program.name == source &&
+             (was == nullptr || was->code != next.instance(each.instance)->code);
+    });
+  };
   for (const ProgramEntry& program : deployment.programs) {
-    if (running.instance(program.instance) != nullptr)
+    const ProgramEntry* const known = running.deployment.program(program.instance);
+    if (known != nullptr && known->program.name == program.program.name &&
+        running.instance(program.instance)->code == next.instance(program.instance)->code &&
+        !upgrades(known->program.name))
       owner->catalogue.add(*running.catalogue->find(PARLEY_KIND_PROGRAM, program.program.name));
   }
-  for (const Catalogue* source : {next.catalogue, running.catalogue}) {
-    for (unsigned kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_COMPONENT; ++kind) {
-      for (const Plugin* plugin : source->of_kind(static_cast<parley_kind>(kind)))
-        owner->catalogue.add(*plugin);
-    }
-  }
+  add_plugins(owner->catalogue, *next.catalogue);
+  add_plugins(owner->catalogue, *running.catalogue);
   const auto tables = make_tables(deployment, owner->catalogue, running.hash, false,
                                   {running.clock, running.observer});
   if (!tables) return tables.error();
@@ -127,6 +136,7 @@ std::string Reloader::keys_stamp() const {
 void Reloader::on_key_timer() {
   if (stopped_) return;
   key_timer_.start_after(key_poll_interval);
+  if (source_.revisions != nullptr) source_.revisions->poll_plugins();
   if (requests_.empty() && keys_stamp() != keys_stamp_)
     reload({.keys_only = true}, [](const ReloadOutcome&) {});
 }
@@ -188,13 +198,18 @@ Result<Reloader::Prepared> Reloader::prepare(const ReloadRequest& request) const
   }
   const std::vector<std::string> kept =
       keep_outgoing_mechanisms(tables_->deployment, read->deployment);
-  const auto as_read = make_tables(read->deployment, *read->catalogue, tables_->hash);
+  Catalogue catalogue = *read->catalogue;
+  add_plugins(catalogue, *tables_->catalogue);
+  const auto as_read = make_tables(read->deployment, catalogue, tables_->hash);
   if (!as_read) return as_read.error();
   const Tables& next = **as_read;
   const auto check = request.adoption ? check_adoption : check_reload;
   for (const auto& [id, node] : nodes_in(next)) {
     if (Status fits = check(*tables_, next, id); !fits) return fits.error();
     if (Status live = check_epoch_not_retired(next.deployment, id); !live) return live.error();
+    const Status carried = check_program_upgrades(
+        *tables_, next, id, std::bind_front(&Stores::read_log, &node->stores()));
+    if (!carried) return carried.error();
   }
   const auto tables = tables_to_run(*tables_, next);
   if (!tables) return tables.error();

@@ -29,7 +29,7 @@ class RevisionSource;
 /// The deployment file and its plugins as they are now.
 struct RereadDeployment {
   Deployment deployment;
-  std::unique_ptr<const Catalogue> catalogue;  ///< Includes every plugin that was loaded before.
+  std::unique_ptr<const Catalogue> catalogue;
   std::string config_hash;
   bool has_edits = false;  ///< A restart would change what the nodes run.
 };

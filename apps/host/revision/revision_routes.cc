@@ -58,7 +58,9 @@ ApplyRequest apply_request_of(const ChangeRequest& change, const std::string& qu
     if (part.starts_with("base="))
       std::from_chars(value.data(), value.data() + value.size(), request.base.emplace(UINT64_MAX));
     if (part.starts_with("user=")) request.user = value;
-    if (part == "rollback") request.is_rollback = true;
+    if (part.starts_with("rollback="))
+      std::from_chars(value.data(), value.data() + value.size(),
+                      request.restores.emplace(UINT64_MAX));
   }
   return request;
 }
@@ -85,6 +87,8 @@ void serve_history(RevisionSource& source, NodeEnvironment& node,
   node.revision_loader()->write_aside(
       [&source, history] {
         *history = source.history();
+        // In a list, an optional field cannot be left out.
+        for (PastRevision& each : *history) each.plugins = each.plugins.value_or(PluginPins{});
         return Status{};
       },
       [respond, history](const Status&) { respond(encoded_response(*history)); });

@@ -15,7 +15,8 @@ struct ApplyRequest {
   std::optional<std::string> password{};  ///< Nullopt: the node reads the password file.
   std::string user{};                     ///< For the history.
   std::optional<std::uint64_t> base{};    ///< It is refused if the cluster has another revision.
-  bool is_rollback = false;               ///< The password stays, whatever its file holds.
+  /// The earlier revision whose file this is. Its plugins return too, but the password stays.
+  std::optional<std::uint64_t> restores{};
 };
 
 class RevisionSource {
@@ -32,6 +33,12 @@ class RevisionSource {
   virtual ChangePlanner planner_for(ApplyRequest request) = 0;
   /// The oldest is first, and the running one is last.
   virtual std::vector<PastRevision> history() const = 0;
+  /// As RevisionLoader::tables_of. Any thread.
+  virtual Result<std::shared_ptr<const Tables>> tables_of(const Document& document) const = 0;
+  /// Where the trials of new code get the states of the running objects. It may be empty.
+  virtual void take_snapshots_from(std::function<std::optional<Bytes>(InstanceId)> source) = 0;
+  /// Looks for changed files in the plugin folders.
+  virtual void poll_plugins() = 0;
   /// Any thread.
   virtual LocalFacts local_facts() const = 0;
   /// Unless it is `check_only`, the process never returns to an earlier version.

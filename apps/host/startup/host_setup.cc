@@ -6,6 +6,7 @@
 #include "apps/host/keys/generate_keys.h"
 #include "apps/host/keys/key_epochs.h"
 #include "apps/host/keys/load_keys.h"
+#include "apps/host/os/log.h"
 #include "apps/host/redis/resp_port.h"
 #include "apps/host/startup/local_nodes.h"
 #include "core/api/toolchain.h"
@@ -43,7 +44,8 @@ Result<HostOptions> host_options(RunningDeployment& file, const OpenedDeployment
   options.reload.was_refused = file.has_refused_edits();
   options.reload.applied = [&file](const std::shared_ptr<const Tables>& next) {
     file.on_applied(next);
-    file.keep_running_document();
+    if (const Status kept = file.keep_running_document(); !kept)
+      log_warning("plugins", kept.error().message);
   };
   if (!generates_keys) return options;
   if (const Status made = make_missing_keys(opened); !made) return made.error();

@@ -6,6 +6,8 @@
 #include <utility>
 
 #include "apps/assembly/make_tables.h"
+#include "apps/assembly/plugin_uses.h"
+#include "apps/control/revision/plugin_pin.h"
 #include "apps/host/deployment/setting_warnings.h"
 #include "apps/host/revision/base_comment.h"
 #include "apps/host/startup/failure.h"
@@ -16,51 +18,71 @@
 namespace parley {
 namespace {
 
-void add_uses(std::vector<PluginKey>& keys, const std::vector<AuthenticationRule>& rules) {
-  for (const AuthenticationRule& rule : rules) {
-    for (const PluginUse& use : rule.mechanisms) {
-      keys.emplace_back(PARLEY_KIND_AUTHENTICATOR, use.name);
-    }
-  }
+/// The plugin files that the deployment names.
+std::vector<PluginKey> named_plugins(const DeploymentReading& reading, const PluginScan& scan) {
+  std::vector<PluginKey> keys;
+  const auto add = [&](parley_kind kind, const std::string& name) {
+    if (scan.find(kind, name) != nullptr) keys.emplace_back(kind, name);
+  };
+  for (const UsedPlugin& each : used_plugins(*reading.deployment)) add(each.kind, each.use->name);
+  for (const AdoObjectUse& ado : reading.ado_objects) add(PARLEY_KIND_OBJECT, ado.plugin);
+  return keys;
 }
 
-/// The plugins that the deployment names; no other file's code is run.
-std::vector<PluginKey> named_plugins(const DeploymentReading& reading) {
-  const Deployment& deployment = *reading.deployment;
-  std::vector<PluginKey> keys;
-  add_uses(keys, deployment.authentication);
-  add_uses(keys, deployment.non_repudiation);
-  for (const DisseminationRule& rule : deployment.dissemination) {
-    for (const DisseminationStage& stage : rule.stages) {
-      keys.emplace_back(kind_of(stage), stage.disseminator.name);
+/// Why the plugins must not be loaded, with one line for each; empty if they may.
+std::string objections_to(const std::vector<PluginKey>& wanted, const PluginScan& scan,
+                          const DeploymentReading& reading, const OpenOptions& options,
+                          const std::map<std::string, std::string>& missing_builds) {
+  std::string lines;
+  for (const auto& [kind, name] : std::set<PluginKey>{wanted.begin(), wanted.end()}) {
+    const PluginFile& file = *scan.find(kind, name);
+    if (const auto why = missing_builds.find(plugin_key(kind, name)); why != missing_builds.end()) {
+      lines += why->second + '\n';
+    } else if (options.admit && file.load_copy) {
+      const Status admitted = options.admit(file, *reading.deployment);
+      if (!admitted) lines += admitted.error().message + '\n';
     }
   }
-  for (const TopologyEntry& topology : deployment.topologies) {
-    keys.emplace_back(PARLEY_KIND_TOPOLOGY, topology.topology.name);
-  }
-  for (const ObjectEntry& object : deployment.objects) {
-    const auto ado = std::ranges::find(reading.ado_objects, object.name, &AdoObjectUse::object);
-    const std::string& type = ado == reading.ado_objects.end() ? object.object.name : ado->plugin;
-    if (!type.empty()) keys.emplace_back(PARLEY_KIND_OBJECT, type);
-    const bool is_source = std::ranges::any_of(reading.backends, [&](const Plugin& each) {
-      return each.descriptor->name == object.backend.name;
-    });
-    if (!is_source) keys.emplace_back(PARLEY_KIND_BACKEND, object.backend.name);
-    keys.emplace_back(PARLEY_KIND_STORE, object.store.name);
-  }
+  return lines;
+}
+
+int report_objections(const std::string& lines, const OpenOptions& options) {
+  if (options.problems == nullptr)
+    return fail(exit_code::configuration, lines.substr(0, lines.size() - 1), options.json);
+  *options.problems += lines;
+  return exit_code::configuration;
+}
+
+/// Loads no other file's code than that of the named plugins.
+std::variant<LoadedPlugins, int> load_named(std::vector<PluginKey> wanted, const PluginScan& scan,
+                                            const Deployment& deployment,
+                                            const OpenOptions& options) {
   // A store that the objects have left may still hold the recovery guard's log.
   for (const ClusterRecord& record : local_records(local_file(deployment.data_dir), deployment)) {
-    for (const auto& [store, number] : record.stores) keys.emplace_back(PARLEY_KIND_STORE, store);
+    for (const auto& [store, number] : record.stores) wanted.emplace_back(PARLEY_KIND_STORE, store);
   }
-  for (std::size_t i = 0; i < reading.programs.size(); ++i) {
-    const ProgramEntry& program = deployment.programs[i];
-    if (!program.store.name.empty()) keys.emplace_back(PARLEY_KIND_STORE, program.store.name);
-    if (!reading.programs[i]) keys.emplace_back(PARLEY_KIND_PROGRAM, program.program.name);
-    if (!program.component.name.empty()) {
-      keys.emplace_back(PARLEY_KIND_COMPONENT, program.component.name);
-    }
+  if (options.exploration) wanted.emplace_back(PARLEY_KIND_AUTHENTICATOR, "ideal");
+  LoadedPlugins plugins = options.load ? options.load(scan, wanted) : load_plugins(scan, wanted);
+  if (options.problems == nullptr) {
+    say_what_is_wrong(plugins, options.json);
+  } else {
+    for (const PluginRefusal& one : plugins.refusals) *options.problems += one.message() + '\n';
   }
-  return keys;
+  if (options.warnings != nullptr) {
+    for (const std::string& one : plugins.warnings) *options.warnings += printable(one) + '\n';
+  }
+  if (!plugins.refusals.empty()) return exit_code::configuration;
+  return plugins;
+}
+
+revision::PluginPins pins_of(const std::vector<PluginKey>& keys, const Catalogue& catalogue) {
+  revision::PluginPins pins;
+  for (const auto& [kind, name] : keys) {
+    const Plugin* const plugin = catalogue.find(kind, name);
+    if (plugin != nullptr && !plugin->build.empty())
+      pins[plugin_key(kind, name)] = revision::pin_of(*plugin);
+  }
+  return pins;
 }
 
 PluginScan scan_for(const std::filesystem::path& file, const OpenOptions& options) {
@@ -69,18 +91,8 @@ PluginScan scan_for(const std::filesystem::path& file, const OpenOptions& option
     if (std::error_code ignored; std::filesystem::is_directory(directory, ignored)) continue;
     fmt::print(stderr, "parley: warning: --directory: no directory at {}\n", directory.string());
   }
-  PluginScan scan = scan_plugins(plugin_directories(
+  return scan_plugins(plugin_directories(
       options.directories.empty() ? configured_plugin_directories(file) : options.directories));
-  if (options.kept_plugins.empty()) return scan;
-  for (PluginFile& kept : scan_plugins(PluginSearchPath{{options.kept_plugins}}).files) {
-    if (!kept.usable()) continue;  // A C++ plugin has been rebuilt for this release.
-    std::erase_if(scan.files, [&](const PluginFile& each) {
-      return each.facts && each.facts->kind == kept.facts->kind &&
-             each.facts->name == kept.facts->name;
-    });
-    scan.files.push_back(std::move(kept));
-  }
-  return scan;
 }
 
 DeploymentReading read_for(const std::filesystem::path& file, const PluginSchemas& schemas,
@@ -178,7 +190,9 @@ Result<std::shared_ptr<const Tables>> OpenedDeployment::tables_to_inspect() cons
 
 std::variant<OpenedDeployment, int> open_deployment(const std::filesystem::path& file,
                                                     const OpenOptions& options) {
-  const PluginScan scan = scan_for(file, options);
+  PluginScan scan = scan_for(file, options);
+  std::map<std::string, std::string> missing_builds;
+  if (options.choose_builds) missing_builds = options.choose_builds(scan);
   const PluginSchemas schemas = schemas_of(scan);
   DeploymentReading reading = read_for(file, schemas, options);
   if (options.problems == nullptr) {
@@ -188,20 +202,17 @@ std::variant<OpenedDeployment, int> open_deployment(const std::filesystem::path&
   } else if (options.warnings != nullptr) {
     *options.warnings += reading.report();
   }
-  if (!reading.ok()) return exit_code_of(reading);
-
-  std::vector<PluginKey> wanted = named_plugins(reading);
-  if (options.exploration) wanted.emplace_back(PARLEY_KIND_AUTHENTICATOR, "ideal");
-  LoadedPlugins plugins = options.load ? options.load(scan, wanted) : load_plugins(scan, wanted);
-  if (options.problems == nullptr) {
-    say_what_is_wrong(plugins, options.json);
-  } else {
-    for (const PluginRefusal& one : plugins.refusals) *options.problems += one.message() + '\n';
+  if (!reading.ok()) {
+    for (const auto& [key, why] : missing_builds) report_objections(why + '\n', options);
+    return exit_code_of(reading);
   }
-  if (options.warnings != nullptr) {
-    for (const std::string& one : plugins.warnings) *options.warnings += printable(one) + '\n';
-  }
-  if (!plugins.refusals.empty()) return exit_code::configuration;
+  const std::vector<PluginKey> named = named_plugins(reading, scan);
+  const std::string objections = objections_to(named, scan, reading, options, missing_builds);
+  if (!objections.empty()) return report_objections(objections, options);
+  auto loading = load_named(named, scan, *reading.deployment, options);
+  if (const int* const exit = std::get_if<int>(&loading)) return *exit;
+  auto& plugins = std::get<LoadedPlugins>(loading);
+  revision::PluginPins pins = pins_of(named, plugins.catalogue);
 
   for (auto& program : reading.programs) {
     // Of two that have the same source, one is enough.
@@ -236,7 +247,8 @@ std::variant<OpenedDeployment, int> open_deployment(const std::filesystem::path&
       .exploration = options.exploration,
       .backend_sources = std::move(backend_sources),
       .with_stand_ins = std::move(*stand_ins),
-      .warnings_json = std::move(warnings)};
+      .warnings_json = std::move(warnings),
+      .plugins = std::move(pins)};
 }
 
 }  // namespace parley

@@ -41,11 +41,13 @@ struct OpenOptions {
   bool reviews_settings = false;
   const Numbering* numbering = nullptr;  ///< Null: as in the data directory, if there is one.
   const std::string* text = nullptr;     ///< Takes the place of the file's content.
-  std::filesystem::path
-      kept_plugins{};               ///< Its plugins take the place of those with the same names.
+  /// If set, it may exchange files of the scan. It returns why it cannot, by plugin_key.
+  std::function<std::map<std::string, std::string>(PluginScan&)> choose_builds{};
   const TomlValue* tree = nullptr;  ///< As in ReadOptions, like the next.
   ReadSourceFile read_source{};
   bool check_secrets = true;
+  /// If set, each of the user's plugins must pass it before it is loaded.
+  std::function<Status(const PluginFile&, const Deployment&)> admit{};
 };
 
 /// For people on stderr; with `json` on stdout as JSON, as `config check` has it.
@@ -75,6 +77,7 @@ struct OpenedDeployment {
   /// `catalogue` with stand-ins for an application's classes. Null if it lacks none.
   std::unique_ptr<const Catalogue> with_stand_ins{};
   std::string warnings_json{};  ///< All warnings about the file, if its settings were reviewed.
+  std::map<std::string, std::string> plugins{};  ///< As in revision::Contents.
 
   Result<std::shared_ptr<const Tables>> tables(ProcessorClock clock = nullptr,
                                                PluginObserver observer = nullptr) const;

@@ -7,6 +7,7 @@
 #include <sstream>
 #include <utility>
 
+#include "apps/control/revision/plugin_pin.h"
 #include "apps/host/os/replace_file.h"
 #include "core/loader/plugin_file.h"
 #include "core/loader/private_copy.h"
@@ -22,26 +23,16 @@ Digest digest_of_plugin(const std::filesystem::path& file) {
   return bytes == nullptr ? Digest{} : sha256(*bytes);
 }
 
-/// Other kinds serve a whole node, which can run only one version of each.
-bool belongs_to_instance(parley_kind kind) {
-  return kind == PARLEY_KIND_OBJECT || kind == PARLEY_KIND_BACKEND || kind == PARLEY_KIND_PROGRAM ||
-         kind == PARLEY_KIND_COMPONENT;
-}
-
 }  // namespace
 
 OpenOptions ReloadableDeployment::reload_options() {
   OpenOptions options = revision_options();
   if (numbering_) options.numbering = &*numbering_;
-  options.load = [this](const PluginScan& scan, const std::vector<PluginKey>& wanted) {
-    return load(scan, wanted, false);
-  };
   return options;
 }
 
 LoadedPlugins ReloadableDeployment::load(const PluginScan& scan,
-                                         const std::vector<PluginKey>& wanted,
-                                         bool takes_new_code) {
+                                         const std::vector<PluginKey>& wanted) {
   LoadedPlugins all;
   for (const PluginKey& key : std::set<PluginKey>{wanted.begin(), wanted.end()}) {
     const PluginFile* file = scan.find(key.first, key.second);
@@ -54,17 +45,13 @@ LoadedPlugins ReloadableDeployment::load(const PluginScan& scan,
     }
     if (file->load_copy) found.copy = private_copy(file->path);
     // For a path that it has loaded before, the dynamic linker would return the old code.
-    const auto replaced = std::ranges::find_if(
-        files_, [&](const LoadedFile& each) { return each.key == key || each.path == found.path; });
-    if (replaced != files_.end() &&
-        (!takes_new_code || !belongs_to_instance(key.first) || found.copy.empty())) {
+    if (found.copy.empty() && std::ranges::count(files_, found.path, &LoadedFile::path) > 0) {
       all.refusals.push_back(
           {found.path,
-           {RefusalReason::ChangedSinceScan,
-            "the file of " + replaced->key.second + " that is loaded", "a different one",
-            "replacing a loaded plugin needs a restart; restart the nodes one at a time, or give "
-            "the new plugin another name and file; `parley apply` upgrades an object plugin "
-            "without a restart"}});
+           {RefusalReason::ChangedSinceScan, "the file of " + key.second + " that is loaded",
+            "a different one",
+            "this plugin is loaded from its own path, so give the new build another file name, "
+            "and remove the old file"}});
       continue;
     }
     const LoadedPlugins one = load_plugins(scan, std::span{&key, 1});
@@ -76,7 +63,6 @@ LoadedPlugins ReloadableDeployment::load(const PluginScan& scan,
       files_.push_back(std::move(found));
     }
   }
-  for (const LoadedFile& earlier : files_) all.catalogue.add(earlier.plugin);
   return all;
 }
 
@@ -84,36 +70,26 @@ OpenOptions ReloadableDeployment::revision_options() {
   OpenOptions options{.directories = directories_};
   options.application = application_;
   options.load = [this](const PluginScan& scan, const std::vector<PluginKey>& wanted) {
-    return load(scan, wanted, true);
+    return load(scan, wanted);
   };
   return options;
 }
 
-bool ReloadableDeployment::is_users(const Plugin& plugin) const {
-  return std::ranges::any_of(files_, [&](const LoadedFile& each) {
-    return each.plugin.factory == plugin.factory && !each.copy.empty();
-  });
+std::vector<std::filesystem::path> ReloadableDeployment::plugin_folders() const {
+  return plugin_directories(directories_.empty() ? configured_plugin_directories(file_)
+                                                 : directories_)
+      .directories;
 }
 
-Status ReloadableDeployment::keep_plugins(const Catalogue& catalogue,
-                                          const std::filesystem::path& directory) const {
+Result<Bytes> ReloadableDeployment::content_of_build(const std::string& pin) const {
   for (const LoadedFile& file : files_) {
-    const auto& [kind, name] = file.key;
-    const Plugin* const used = catalogue.find(kind, name);
-    if (used == nullptr || used->factory != file.plugin.factory || file.copy.empty() ||
-        (kind != PARLEY_KIND_OBJECT && kind != PARLEY_KIND_BACKEND))
-      continue;
+    if (revision::pin_of(file.plugin) != pin) continue;
     std::ostringstream content;
-    content << std::ifstream{file.copy, std::ios::binary}.rdbuf();
-    if (sha256(view_of(content.view())) != file.digest) {
-      return Error{ErrorCode::Io, file.path.string() + ": the loaded code cannot be read back"};
-    }
-    const std::filesystem::path folder = directory / kind_name(kind);
-    if (Status made = make_directory_durably(folder); !made) return made;
-    if (Status kept = replace_file(folder / (name + ".so"), view_of(content.view())); !kept)
-      return kept;
+    content << std::ifstream{file.copy.empty() ? file.path : file.copy, std::ios::binary}.rdbuf();
+    if (to_hex(sha256(view_of(content.view())).bytes) == revision::PluginPin::parse(pin).digest)
+      return to_bytes(view_of(content.view()));
   }
-  return {};
+  return Error{ErrorCode::Io, "the loaded code of a plugin cannot be read back"};
 }
 
 }  // namespace parley

@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // A deployment file that a process opens when it starts and again at each reload. A library cannot
-// be unloaded, so each plugin file is loaded once and kept. A reload is refused if the file of a
-// plugin that it uses has been replaced, and a revision loads the new code beside the old.
+// be unloaded, so each build of a plugin is loaded once and kept, beside any earlier one.
 #pragma once
 
 #include <filesystem>
@@ -25,19 +24,21 @@ class ReloadableDeployment {
       : file_(std::move(file)), directories_(std::move(directories)), application_(application) {}
 
   const std::filesystem::path& path() const { return file_; }
+  /// The folders of the user's plugins.
+  std::vector<std::filesystem::path> plugin_folders() const;
+  /// For another thread. It shares nothing with this one.
+  ReloadableDeployment unloaded_copy() const { return {file_, directories_, application_}; }
+
   /// How to open the file at the start and for a reload.
   OpenOptions reload_options();
-  /// The same for a revision, whose objects and programs may have new code.
+  /// The same for a revision, which has its own numbers.
   OpenOptions revision_options();
   /// Later reloads keep the instance numbers of these tables.
   void on_applied(const Tables& tables) {
     numbering_ = Numbering{.instances = numbering_of(tables.deployment).instances};
   }
-  /// Whether the plugin comes from a file of the user, which `keep_plugins` can keep.
-  bool is_users(const Plugin& plugin) const;
-  /// Durably writes the user's objects and backends in the catalogue as they were loaded, even if
-  /// their files have been overwritten since.
-  Status keep_plugins(const Catalogue& catalogue, const std::filesystem::path& directory) const;
+  /// The bytes of a user's plugin as they were loaded, even if its file has been overwritten since.
+  Result<Bytes> content_of_build(const std::string& pin) const;
 
  private:
   struct LoadedFile {
@@ -48,8 +49,7 @@ class ReloadableDeployment {
     Plugin plugin{};
   };
 
-  LoadedPlugins load(const PluginScan& scan, const std::vector<PluginKey>& wanted,
-                     bool takes_new_code);
+  LoadedPlugins load(const PluginScan& scan, const std::vector<PluginKey>& wanted);
 
   std::filesystem::path file_;
   std::vector<std::filesystem::path> directories_;

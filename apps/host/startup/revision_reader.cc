@@ -3,6 +3,7 @@
 
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/own_file.h"
+#include "apps/host/startup/pinned_builds.h"
 #include "apps/service/resp_settings.h"
 
 namespace parley {
@@ -21,13 +22,6 @@ bool is_yielded(Yielded attempt, const std::string& key, const revision::Setting
 }
 
 }  // namespace
-
-revision::Contents RevisionReader::contents_of(const Deployment& deployment,
-                                               const Catalogue& catalogue) const {
-  const auto is_users = [&](const Plugin& plugin) { return file_.is_users(plugin); };
-  return {deployment, std::make_shared<const Catalogue>(catalogue),
-          KeptPlugins::versions_in(deployment, catalogue, is_users)};
-}
 
 Result<OpenedDeployment> RevisionReader::open(const revision::DocumentFiles& files,
                                               OpenOptions options) const {
@@ -61,53 +55,63 @@ Result<OpenedDeployment> RevisionReader::open(const revision::DocumentFiles& fil
   return Error{ErrorCode::Configuration, problems.substr(0, problems.find_last_not_of('\n') + 1)};
 }
 
-Result<revision::Contents> RevisionReader::read_with(const revision::Document& document,
-                                                     const std::filesystem::path& kept_plugins) {
+Result<revision::Contents> RevisionReader::read(const revision::Document& document, bool is_new) {
+  const revision::Document settings{.plugins = settings_};
+  const Digest digest = sha256(revision::encode_revision({.documents = {document, settings}}));
+  const std::string key = to_hex(ByteView{digest.bytes});
+  if (const auto known = cache_.find(key); known != cache_.end()) return known->second;
   const revision::DocumentFiles files = revision::files_of(document.content);
   if (files.text.empty())
     return Error{ErrorCode::BadSource, "the revision holds no deployment file"};
   const Numbering numbering = revision::numbering_for(document);
   OpenOptions options = file_.revision_options();
   options.numbering = &numbering;
-  options.kept_plugins = kept_plugins;
+  if (is_new || document.is_proposal()) options.admit = builds_.admit;
+  options.choose_builds = pinned_builds(builds_.kept, [&](const KeptPlugins::Installed& installed) {
+    if (!document.is_proposal())
+      return builds_.kept.pins_for(
+          document, builds_.takes_new_versions ? installed : KeptPlugins::Installed{});
+    return document.plugins.empty()
+               ? KeptPlugins::without_files(without_overrides(builds_.running), installed)
+               : document.plugins;
+  });
   Result<OpenedDeployment> opened = open(files, options);
   if (!opened) return opened.error();
   backend_sources_.merge(opened->backend_sources);
-  return contents_of(opened->deployment, *opened->catalogue);
+  revision::Contents contents{std::move(opened->deployment), std::move(opened->catalogue),
+                              std::move(opened->plugins)};
+  record_document(document, contents);
+  return cache_.emplace(key, std::move(contents)).first->second;
 }
 
-Result<revision::Contents> RevisionReader::read(const revision::Document& document) {
-  const revision::Document settings{.plugins = settings_};
-  const Digest digest = sha256(revision::encode_revision({.documents = {document, settings}}));
-  const std::string key = to_hex(ByteView{digest.bytes});
-  if (const auto known = cache_.find(key); known != cache_.end()) return known->second;
-  Result<revision::Contents> contents = kept_.read(
-      document, [&](const FilePath& kept) { return read_with(document, kept.string()); });
-  if (contents) cache_.emplace(key, *contents);
-  return contents;
-}
-
-Result<OpenedDeployment> RevisionReader::open(const revision::Revision& revision) {
-  Result<revision::Contents> composed =
-      revision::compose(revision, [this](const revision::Document& each) { return read(each); });
+Result<OpenedDeployment> RevisionReader::open(const revision::Revision& revision,
+                                              const PrincipalSet& process) {
+  Result<revision::Contents> composed = revision::compose(
+      revision, [this](const revision::Document& each) { return read(each); }, process);
   if (!composed) return composed.error();
   return OpenedDeployment{.catalogue = std::make_unique<const Catalogue>(*composed->catalogue),
                           .deployment = std::move(composed->deployment),
                           .config_hash = {},
-                          .backend_sources = backend_sources_};
+                          .backend_sources = backend_sources_,
+                          .plugins = std::move(composed->plugins)};
 }
 
-Status RevisionReader::keep_plugins(const revision::Contents& contents,
-                                    const std::string& node) const {
-  if (contents.plugins.empty()) return {};
-  return file_.keep_plugins(*contents.catalogue, kept_.folder_of(node, contents.plugins).string());
+Status RevisionReader::keep_plugins(const revision::Revision& revision) {
+  for (const revision::Document& document : revision.documents) {
+    const Result<revision::Contents> contents = read(document);
+    if (!contents) return contents.error();
+    Status kept =
+        builds_.kept.keep(document, contents->plugins,
+                          std::bind_front(&ReloadableDeployment::content_of_build, &file_));
+    if (!kept) return kept;
+  }
+  return {};
 }
 
-void RevisionReader::drop_plugins(const revision::Revision& revision,
-                                  const std::string& node) const {
-  std::error_code ignored;
-  for (const FilePath& folder : kept_.unused(node, revision))
-    std::filesystem::remove_all(folder.string(), ignored);
+void record_file(const revision::DocumentFiles& files, OpenedDeployment& opened) {
+  revision::Contents contents{std::move(opened.deployment), nullptr, opened.plugins};
+  record_document({content_of(files)}, contents);
+  opened.deployment = std::move(contents.deployment);
 }
 
 void use_password_of(const revision::SettingValues& settings, Deployment& deployment) {
@@ -138,7 +142,9 @@ Result<OpenedDeployment> open_stored(const std::filesystem::path& file,
   ReloadableDeployment plugins{file, directories};
   RevisionReader::Cache cache;
   Result<OpenedDeployment> applied =
-      RevisionReader{plugins, settings.values, own.deployment.data_dir, cache}.open(stored);
+      RevisionReader{
+          plugins, settings.values, {KeptPlugins{node_directories(own.deployment, nodes)}}, cache}
+          .open(stored);
   if (applied) applied->config_hash = own.config_hash;
   if (!applied || own.with_stand_ins == nullptr) return applied;
   auto with_stand_ins = std::make_unique<Catalogue>(*applied->catalogue);
@@ -153,7 +159,17 @@ Result<OpenedDeployment> open_stored(const std::filesystem::path& file,
 std::variant<OpenedDeployment, int> open_applied(const std::filesystem::path& file,
                                                  const OpenOptions& options,
                                                  const std::vector<std::string>& nodes) {
-  auto opening = open_deployment(file, options);
+  OpenOptions with_builds = options;
+  if (const Deployment places = configured_directories(file);
+      !options.exploration && !places.data_dir.empty()) {
+    const KeptPlugins kept{node_directories(places, nodes)};
+    const auto latest = latest_revision(node_directories(places, nodes));
+    with_builds.choose_builds = pinned_builds(kept, [=](const KeptPlugins::Installed& installed) {
+      return kept.pins_for(latest && *latest ? (*latest)->documents.back() : revision::Document{},
+                           installed);
+    });
+  }
+  auto opening = open_deployment(file, with_builds);
   OpenedDeployment* const own = std::get_if<OpenedDeployment>(&opening);
   if (own == nullptr || options.exploration) return opening;
   const auto stored = latest_revision(node_directories(own->deployment, nodes));

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Reads the documents of a revision on this machine: with the node's settings, and with the plugin
-// versions that each document names.
+// Reads the documents of a revision on this machine: with the node's settings, and with the builds
+// of the plugins that each document pins.
 #pragma once
 
 #include "apps/control/code/kept_plugins.h"
@@ -19,35 +19,41 @@ class RevisionReader {
   /// What has been read, by a digest of the document and the settings.
   using Cache = std::map<std::string, revision::Contents>;
 
-  /// `file` and `cache` outlive the reader.
-  RevisionReader(ReloadableDeployment& file, revision::SettingValues settings,
-                 const std::string& data_dir, Cache& cache)
-      : file_(file),
-        cache_(cache),
-        settings_(std::move(settings)),
-        kept_(local_file(data_dir), &sha256) {}
+  /// How plugins are chosen and admitted.
+  struct Builds {
+    KeptPlugins kept;
+    /// A start takes another version of a plugin that no document pins.
+    bool takes_new_versions = false;
+    /// A proposal gets these where the plugin folder has no file at all.
+    revision::PluginPins running{};
+    std::function<Status(const PluginFile&, const Deployment&)> admit{};  ///< As in OpenOptions.
+  };
 
-  Result<revision::Contents> read(const revision::Document& document);
+  /// `file` and `cache` outlive the reader.
+  RevisionReader(ReloadableDeployment& file, revision::SettingValues settings, Builds builds,
+                 Cache& cache)
+      : file_(file), cache_(cache), settings_(std::move(settings)), builds_(std::move(builds)) {}
+
+  /// Only a proposal, or a document that is `new`, has its plugins admitted.
+  Result<revision::Contents> read(const revision::Document& document, bool is_new = false);
   /// One document, with the numbers and the plugins that `options` selects.
   Result<OpenedDeployment> open(const revision::DocumentFiles& files, OpenOptions options) const;
   /// As revision::compose.
-  Result<OpenedDeployment> open(const revision::Revision& revision);
-  /// With the versions of the user's plugins that its objects use.
-  revision::Contents contents_of(const Deployment& deployment, const Catalogue& catalogue) const;
-  Status keep_plugins(const revision::Contents& contents, const std::string& node) const;
-  /// Deletes the node's copies that no document needs.
-  void drop_plugins(const revision::Revision& revision, const std::string& node) const;
+  Result<OpenedDeployment> open(const revision::Revision& revision,
+                                const PrincipalSet& process = {});
+  /// Durably keeps the builds of all its documents.
+  Status keep_plugins(const revision::Revision& revision);
 
  private:
-  Result<revision::Contents> read_with(const revision::Document& document,
-                                       const std::filesystem::path& kept_plugins);
-
   ReloadableDeployment& file_;
   Cache& cache_;
   revision::SettingValues settings_;
-  KeptPlugins kept_;
+  Builds builds_;
   std::map<std::string, std::string> backend_sources_;
 };
+
+/// Lets the programs of a file that no revision holds say which document defines them.
+void record_file(const revision::DocumentFiles& files, OpenedDeployment& opened);
 
 /// What the named nodes, or all, would start with. A command has opened `file` as `own` with these
 /// plugin directories.

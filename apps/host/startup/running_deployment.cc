@@ -3,7 +3,12 @@
 
 #include <fmt/core.h>
 
+#include "apps/assembly/make_tables.h"
+#include "apps/assembly/plugin_uses.h"
 #include "apps/assembly/reload_rules.h"
+#include "apps/control/code/code_record.h"
+#include "apps/control/code/frozen_marker.h"
+#include "apps/control/code/program_codes.h"
 #include "apps/control/revision/revision_file.h"
 #include "apps/control/start/greeter.h"
 #include "apps/host/deployment/text_file.h"
@@ -15,6 +20,7 @@
 #include "apps/host/startup/settings_plan.h"
 #include "apps/host/storage/local_record.h"
 #include "apps/service/resp_settings.h"
+#include "core/loader/sha256.h"
 
 namespace parley {
 namespace {
@@ -62,6 +68,16 @@ Result<RereadDeployment> as_reread(Result<OpenedDeployment> opened) {
                           std::move(opened->config_hash)};
 }
 
+PrincipalSet nodes_in(const Revision& revision, const std::vector<FilePath>& directories) {
+  PrincipalSet nodes;
+  for (const FilePath& directory : directories) {
+    const std::optional<PrincipalId> node = revision.node(directory.filename());
+    if (node && revision.nodes[node->value].stage == revision::NodeStage::Joined)
+      nodes.insert(*node);
+  }
+  return nodes;
+}
+
 /// Whether no other machine has to agree to new keys.
 bool has_all_nodes_here(const Revision& revision, const std::filesystem::path& data_dir) {
   const PrincipalSet nodes = revision.nodes_in(revision::NodeStage::Joined) - revision.excused;
@@ -97,12 +113,22 @@ std::variant<OpenedDeployment, int> RunningDeployment::open_file(std::string* pr
   options.reviews_settings = problems == nullptr;
   options.text = text ? &*text : nullptr;
   options.read_source = offered_.first.recorder(path());
-  return open_deployment(path(), options);
+  plugins_.pin_file(options, takes_new_versions_);
+  auto opening = open_deployment(path(), options);
+  if (OpenedDeployment* const opened = std::get_if<OpenedDeployment>(&opening)) {
+    record_file(offered_.first, *opened);
+    if (running_.revision == nullptr) offered_.builds = opened->plugins;
+  }
+  return opening;
 }
 
 std::variant<OpenedDeployment, int> RunningDeployment::open(const std::vector<std::string>& nodes,
                                                             std::string* problems,
                                                             std::string* warnings) {
+  if (const Deployment named = configured_directories(path()); !named.data_dir.empty()) {
+    const auto stored = latest_revision(node_directories(named, nodes));
+    plugins_.prepare_start(node_directories(named, nodes), stored ? *stored : nullptr);
+  }
   auto opening = open_file(problems, warnings);
   OpenedDeployment* const own = std::get_if<OpenedDeployment>(&opening);
   const Deployment places = own == nullptr ? configured_directories(path()) : own->deployment;
@@ -123,7 +149,7 @@ std::variant<OpenedDeployment, int> RunningDeployment::open(const std::vector<st
   return std::move(**stored);
 }
 
-/// Nullopt if the nodes could not start with it, whatever their directories hold.
+/// Nullopt if the nodes could not start with it, or if its code must not read their logs.
 std::optional<ClusterRecord> RunningDeployment::record_to_start(
     const OpenedDeployment& opened, const std::vector<std::string>& nodes) const {
   const auto tables = opened.tables();
@@ -131,6 +157,15 @@ std::optional<ClusterRecord> RunningDeployment::record_to_start(
   if (!tables || !first || !chosen_nodes(opened.deployment, nodes)) return std::nullopt;
   const bool has_port = !opened.deployment.principals[first->front().value].resp.empty();
   if (has_port && !password_of(resp_of(opened.deployment))) return std::nullopt;
+  const FilePath& directory = directories_.front();
+  for (const ObjectEntry& object : opened.deployment.objects) {
+    if (!is_marked_frozen(directory, object.storage_name()) &&
+        !check_recorded_code(directory, **tables, object))
+      return std::nullopt;
+  }
+  if (!ProgramCodes::check(directory, **tables,
+                           std::bind_front(&RunningDeployment::tables_of, this)))
+    return std::nullopt;
   return cluster_record(**tables, first->front());
 }
 
@@ -150,6 +185,7 @@ Result<std::optional<OpenedDeployment>> RunningDeployment::open_stored_version(
   const auto revision = revision_to_start(directories_);
   if (!revision) return revision.error();
   offered_.revision = *revision;
+  plugins_.prepare_start(directories_, *revision);
   const OwnFile file{path()};
   std::optional<NodeSettings> record = first_node_settings(directories_);
   if (record && *revision != nullptr &&
@@ -161,6 +197,7 @@ Result<std::optional<OpenedDeployment>> RunningDeployment::open_stored_version(
   std::vector<NodeSettings> choices{record ? file.with_edits(*record, revision->get())
                                            : file.first_record(revision->get(), nodes)};
   offered_.settings = choices.front();
+  shared_settings_ = choices.front().values;
   if (record) choices.push_back(file.with_edited_paths(*record));
   if (record && follows_file_) choices.erase(choices.begin());
   Version version = offered_;
@@ -171,6 +208,7 @@ Result<std::optional<OpenedDeployment>> RunningDeployment::open_stored_version(
         document_in_place_of(proposes ? record_to_start(*own, nodes) : std::nullopt, directory);
     if (!kept) return Stored{};
     version.first = revision::files_of(*kept);
+    takes_new_versions_ = false;
   }
   for (const NodeSettings& choice : choices) {
     version.settings = *revision == nullptr ? choice : file.following(choice, **revision);
@@ -207,18 +245,8 @@ Status RunningDeployment::finish_start(const OpenedDeployment* own, const Opened
   }
   has_refused_edits_ = has_refused_edits_ || (own == nullptr && !follows_file_);
   if (latest == nullptr) return {};
-  RevisionReader documents = reader(offered_.settings, latest);
-  if (Status kept = keep_plugins(documents, *latest); !kept)
+  if (Status kept = reader(offered_.settings, latest).keep_plugins(*latest); !kept)
     log_warning(first_node_, kept.error().message);
-  const auto& applied = latest->documents.back().plugins;
-  const OpenedDeployment& installed = own == nullptr ? opened : *own;
-  for (const auto& [key, version] :
-       documents.contents_of(installed.deployment, *installed.catalogue).plugins) {
-    if (!applied.contains(key) || applied.at(key) == version) continue;
-    log_warning(first_node_,
-                fmt::format("{} keeps version {} until `parley apply` upgrades it to {}", key,
-                            applied.at(key), version));
-  }
   const auto started = chosen_nodes(opened.deployment, nodes);
   // The nodes of a process run one version, so each must have stored it.
   for (const PrincipalId node : started ? *started : std::vector<PrincipalId>{}) {
@@ -237,16 +265,28 @@ RevisionReader RunningDeployment::reader(const NodeSettings& settings, const Rev
           revision == nullptr || !started_with_
               ? settings.values
               : settings_to_run(settings.values, *started_with_, applied_settings(*revision)),
-          data_dir_, cache_};
+          plugins_.builds(takes_new_versions_), cache_};
 }
 
-Result<OpenedDeployment> RunningDeployment::open_version(const Version& version) {
+Result<OpenedDeployment> RunningDeployment::open_version(Version& version, bool has_latest_code) {
   const Revision* const revision = version.revision.get();
   RevisionReader documents = reader(version.settings, revision);
-  Result<OpenedDeployment> opened = revision == nullptr
-                                        ? documents.open(version.first, file_.reload_options())
-                                        : documents.open(*revision);
+  OpenOptions options = file_.reload_options();
+  plugins_.pin_file(options, takes_new_versions_);
+  // A node that was down has not tried the builds of the revision that it has fetched.
+  if (revision != nullptr && tables_ == nullptr) {
+    if (const auto tried = documents.read(revision->documents.back(), true); !tried)
+      return tried.error();
+  }
+  Result<OpenedDeployment> opened =
+      revision == nullptr
+          ? documents.open(version.first, options)
+          : documents.open(*revision,
+                           has_latest_code ? PrincipalSet{} : nodes_in(*revision, directories_));
   if (!opened) return opened;
+  if (revision == nullptr) record_file(version.first, *opened);
+  version.builds = opened->plugins;
+  version.object_builds = builds_of_objects(opened->deployment, *opened->catalogue);
   // Nodes that run the same settings report the same hash, although their files may be outdated.
   const bool runs_applied =
       revision != nullptr && local_facts_of(version.settings, {}, revision).own_settings.empty();
@@ -256,17 +296,18 @@ Result<OpenedDeployment> RunningDeployment::open_version(const Version& version)
   return opened;
 }
 
-void RunningDeployment::keep_running_document() const {
+Status RunningDeployment::keep_running_document() {
   const Revision* const revision = running_.revision.get();
   for (const FilePath& directory : directories_) {
     if (!directory.is_directory()) continue;
     Status kept = revision::write_node_settings(directory, running_.settings);
     if (kept && revision == nullptr) kept = keep_document(directory, content_of(running_.first));
-    if (kept && revision != nullptr && first_content_)
-      kept = revision::add_to_history(directory, {0, *first_content_});
-    if (kept && revision != nullptr) kept = add_to_history(directory, past_revision_of(*revision));
+    if (kept && revision != nullptr && first_) kept = revision::add_to_history(directory, *first_);
+    if (kept && revision != nullptr)
+      kept = add_to_history(directory, past_revision_of(*revision, running_.builds));
     if (!kept) log_warning(first_node_, kept.error().message);
   }
+  return plugins_.keep_running();
 }
 
 Result<RereadDeployment> RunningDeployment::reread() {
@@ -293,6 +334,7 @@ Result<RereadDeployment> RunningDeployment::reread() {
   const bool runs_file = current == nullptr && !follows_file_;
   Result<RereadDeployment> read = as_reread(runs_file ? std::move(*own) : open_version(offered_));
   if (!read) return read;
+  if (Status kept = plugins_.keep(offered_.builds); !kept) return kept.error();
   if (!follows_file_) read->config_hash = config_hash_of(text);
   read->has_edits = offered_.settings.values != running_.settings.values ||
                     (runs_file && text != running_.file_text);
@@ -300,16 +342,50 @@ Result<RereadDeployment> RunningDeployment::reread() {
 }
 
 void RunningDeployment::on_applied(std::shared_ptr<const Tables> tables) {
-  if (tables_ != nullptr && running_.revision == nullptr)
-    first_content_ = content_of(running_.first);
+  if (tables_ != nullptr && running_.revision == nullptr) first_ = history().front();
   running_ = offered_;
   tables_ = std::move(tables);
   file_.on_applied(*tables_);
+  plugins_.on_running(tables_, running_.revision, running_.builds);
   if (!started_with_) started_with_ = running_.settings.values;
-  if (running_.revision != nullptr)
-    reader({}, nullptr).drop_plugins(*running_.revision, first_node_);
+  revision::LocalFacts facts =
+      local_facts_of(running_.settings, *started_with_, running_.revision.get());
+  facts.plugins = running_.builds;
+  facts.unapplied_plugins = plugins_.poll_unapplied();
+  // A running object keeps its plugins.
+  facts.has_outdated_objects =
+      running_.revision != nullptr &&
+      running_.object_builds != builds_of_objects(tables_->deployment, *tables_->catalogue);
   const std::lock_guard changing{facts_mutex_};
-  facts_ = local_facts_of(running_.settings, *started_with_, running_.revision.get());
+  facts_ = std::move(facts);
+  shared_settings_ = running_.settings.values;
+}
+
+void RunningDeployment::poll_plugins() {
+  std::vector<std::string> unapplied = plugins_.poll_unapplied();
+  const std::lock_guard changing{facts_mutex_};
+  facts_.unapplied_plugins = std::move(unapplied);
+}
+
+Result<std::shared_ptr<const Tables>> RunningDeployment::tables_of(
+    const revision::Document& document) const {
+  struct Owner {
+    revision::Contents contents;
+    std::shared_ptr<const Tables> tables{};
+  };
+  std::unique_lock reading{facts_mutex_};
+  const revision::SettingValues settings = shared_settings_;
+  reading.unlock();
+  ReloadableDeployment file = file_.unloaded_copy();
+  RevisionReader::Cache cache;
+  Result<revision::Contents> contents =
+      RevisionReader{file, settings, {KeptPlugins{directories_}}, cache}.read(document);
+  if (!contents) return contents.error();
+  const auto owner = std::make_shared<Owner>(Owner{std::move(*contents)});
+  const auto tables = make_tables(owner->contents.deployment, *owner->contents.catalogue, &sha256);
+  if (!tables) return tables.error();
+  owner->tables = *tables;
+  return std::shared_ptr<const Tables>{owner, owner->tables.get()};
 }
 
 revision::LocalFacts RunningDeployment::local_facts() const {
@@ -318,7 +394,8 @@ revision::LocalFacts RunningDeployment::local_facts() const {
 }
 
 std::vector<revision::PastRevision> RunningDeployment::history() const {
-  if (running_.revision == nullptr) return {{0, content_of(running_.first)}};
+  if (running_.revision == nullptr)
+    return {{.content = content_of(running_.first), .plugins = running_.builds}};
   std::map<std::uint64_t, revision::PastRevision> by_number;
   for (const FilePath& directory : directories_) {
     for (revision::PastRevision& past : revision::read_history(directory))
@@ -328,7 +405,7 @@ std::vector<revision::PastRevision> RunningDeployment::history() const {
   for (auto& [number, past] : by_number) {
     if (number < running_.revision->number) history.push_back(std::move(past));
   }
-  history.push_back(past_revision_of(*running_.revision));
+  history.push_back(past_revision_of(*running_.revision, running_.builds));
   return history;
 }
 
@@ -337,24 +414,10 @@ NodeSettings RunningDeployment::settings_under(const Revision& revision) const {
   return OwnFile{path()}.following(running_.settings, revision);
 }
 
-Status RunningDeployment::keep_plugins(RevisionReader& from, const Revision& revision) const {
-  for (const revision::Document& document : revision.documents) {
-    if (document.plugins.empty()) continue;
-    const Result<revision::Contents> contents = from.read(document);
-    if (!contents) return contents.error();
-    if (Status kept = from.keep_plugins(*contents, first_node_); !kept) return kept;
-  }
-  return {};
-}
-
-/// Also keeps the running plugins, whose files may have been overwritten already.
 Result<Revision> RunningDeployment::first_revision() {
-  const RevisionReader plugins = reader({}, nullptr);
-  const revision::Contents contents = plugins.contents_of(tables_->deployment, *tables_->catalogue);
-  if (Status kept = plugins.keep_plugins(contents, first_node_); !kept) return kept.error();
   Revision first = revision::first_revision(tables_->deployment, content_of(running_.first));
   first.origin_digest = instances_digest(*tables_);
-  first.documents.back().plugins = contents.plugins;
+  first.documents.back().plugins = revision::pins_of_earlier_release(running_.builds);
   // The file may have dropped an instance whose data the directories still hold.
   for (const auto& [name, id] : stored_numbering(tables_->deployment).instances) {
     first.reserved_through = std::max(first.reserved_through, id);
@@ -365,11 +428,7 @@ Result<Revision> RunningDeployment::first_revision() {
 Result<RereadDeployment> RunningDeployment::deployment_for(revision::SharedRevision next,
                                                            bool check_only) {
   const revision::SharedRevision& current = running_.revision;
-  if (current == nullptr) {
-    if (const Result<Revision> first = first_revision(); !first) return first.error();
-  } else if (!check_only && current->version > next->version) {
-    next = current;
-  }
+  if (current != nullptr && !check_only && current->version > next->version) next = current;
   offered_ = {next, running_.first, settings_under(*next), running_.file_text};
   if (current == nullptr || next->number > current->number) {
     cache_.clear();
@@ -377,9 +436,11 @@ Result<RereadDeployment> RunningDeployment::deployment_for(revision::SharedRevis
         revision::defines_same_cluster(file.text(), applied_text_of(*next)))
       offered_.file_text = file.text();
     RevisionReader documents = reader(offered_.settings, next.get());
-    if (Status kept = keep_plugins(documents, *next); !kept) return kept.error();
+    if (const auto tried = documents.read(next->documents.back(), true); !tried)
+      return tried.error();
+    if (Status kept = documents.keep_plugins(*next); !kept) return kept.error();
   }
-  return as_reread(open_version(offered_));
+  return as_reread(open_version(offered_, check_only));
 }
 
 Result<revision::ChangePlan> RunningDeployment::plan(const revision::SharedRevision& current,
@@ -394,7 +455,6 @@ Result<revision::ChangePlan> RunningDeployment::plan(const revision::SharedRevis
   Result<revision::ChangePlan> made =
       planning(*from, [&](const revision::Document& each) { return documents.read(each); });
   if (!made) return made;
-  warn_of_rebuilt_plugins(*made);
   if (made->next.number == from->number) return made;
   if (Status fits = check_plan(*from, *made, will_apply); !fits) return fits.error();
   return made;
@@ -433,30 +493,16 @@ Result<revision::ChangePlan> RunningDeployment::plan_file(const revision::ApplyR
   };
   revision::ChangeRequest asked = request.change;
   asked.changes_settings = change.needs_revision();
+  for (const revision::PastRevision& past : request.restores ? history() : decltype(history()){}) {
+    if (past.number != request.restores || !past.plugins) continue;
+    asked.plugins = *past.plugins;
+    asked.plugins[revision::all_pinned];
+  }
   Result<revision::ChangePlan> made = plan_change(current, asked, survey, read);
   if (!made) return made;
   if (made->next.number > current.number) made->next.applied = change.applied();
   change.describe(*made);
   return made;
-}
-
-void RunningDeployment::warn_of_rebuilt_plugins(revision::ChangePlan& plan) {
-  const revision::Document& applied = plan.next.documents.back();
-  if (applied.plugins.empty()) return;
-  const Result<revision::Contents> wanted =
-      reader(settings_under(plan.next), &plan.next).read(applied);
-  for (const ObjectEntry& object : tables_->deployment.objects) {
-    const revision::InstanceRecord* const record = plan.next.instance(object.instance);
-    if (!wanted || record == nullptr || record->document + 1 != plan.next.documents.size())
-      continue;
-    const Plugin* const found = wanted->catalogue->find(PARLEY_KIND_OBJECT, object.object.name);
-    if (found == nullptr || !file_.is_users(*found) ||
-        found->factory.get() == tables_->plugins_of(object).object(object.object.name))
-      continue;
-    plan.warnings.push_back(object.name +
-                            " keeps its running code, although the file of its plugin has changed; "
-                            "an upgrade needs a new version number");
-  }
 }
 
 /// Checks the last version too, because a change that cannot end must not begin.
@@ -475,6 +521,11 @@ Status RunningDeployment::check_plan(const Revision& current, revision::ChangePl
   // A node that has never joined may get other addresses, which corrects a mistyped one.
   const PrincipalSet nodes = current.nodes_in(revision::NodeStage::Joined) - plan.next.excused;
   if (Status fits = check_transition(*before, *during, nodes); !fits) return fits;
+  if (plan.next.rollout) {
+    const Result<OpenedDeployment> behind = next.open(plan.next, nodes);
+    if (Status fits = behind ? check_transition(*behind, *during, nodes) : behind.error(); !fits)
+      return fits;
+  }
   if (Status fits = check_transition(*during, *after, nodes); !fits) return fits;
   return will_apply && has_all_nodes_here(plan.next, data_dir_) ? make_missing_keys(*during)
                                                                 : Status{};

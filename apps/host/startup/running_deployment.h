@@ -9,6 +9,7 @@
 
 #include "apps/host/revision/revision_source.h"
 #include "apps/host/startup/cluster_join.h"
+#include "apps/host/startup/node_plugins.h"
 #include "apps/host/startup/own_file.h"
 #include "apps/host/startup/revision_reader.h"
 
@@ -24,6 +25,10 @@ class RunningDeployment final : public revision::RevisionSource {
   const std::filesystem::path& path() const { return file_.path(); }
   /// For `open`.
   void join_with(const JoinOptions& options) { joining_ = options; }
+  /// As PluginTrials::run_with.
+  void try_plugins_with(std::filesystem::path program) {
+    plugins_.trials().run_with(std::move(program));
+  }
   /// The process takes only directories and certificates from its file, because it proposes the
   /// rest to the cluster. Call it before `open`.
   void follow_file() { follows_file_ = true; }
@@ -39,12 +44,19 @@ class RunningDeployment final : public revision::RevisionSource {
   /// The nodes have taken what `open`, `reread` or `deployment_for` returned last.
   void on_applied(std::shared_ptr<const Tables> tables);
   /// Precondition: the nodes have claimed their directories for what they have taken.
-  void keep_running_document() const;
+  /// After an error they must not start, because a restart could run other builds on their logs.
+  Status keep_running_document();
 
   Result<revision::ChangePlan> plan(const revision::SharedRevision& current,
                                     const Planning& planning, bool will_apply) override;
   revision::ChangePlanner planner_for(revision::ApplyRequest request) override;
   std::vector<revision::PastRevision> history() const override;
+  Result<std::shared_ptr<const Tables>> tables_of(
+      const revision::Document& document) const override;
+  void take_snapshots_from(PluginTrials::SnapshotSource source) override {
+    plugins_.trials().take_snapshots_from(std::move(source));
+  }
+  void poll_plugins() override;
   revision::LocalFacts local_facts() const override;
   Result<RereadDeployment> deployment_for(revision::SharedRevision next, bool check_only) override;
 
@@ -54,6 +66,8 @@ class RunningDeployment final : public revision::RevisionSource {
     revision::DocumentFiles first{};
     revision::NodeSettings settings{};
     std::string file_text{};  ///< As last read.
+    revision::PluginPins builds{};
+    std::map<InstanceId, std::string> object_builds{};
   };
 
   std::variant<OpenedDeployment, int> open_file(std::string* problems, std::string* warnings);
@@ -63,33 +77,34 @@ class RunningDeployment final : public revision::RevisionSource {
                                                const std::vector<std::string>& nodes) const;
   Status finish_start(const OpenedDeployment* own, const OpenedDeployment& opened,
                       const std::vector<std::string>& nodes);
-  Result<OpenedDeployment> open_version(const Version& version);
+  Result<OpenedDeployment> open_version(Version& version, bool has_latest_code = false);
   RevisionReader reader(const revision::NodeSettings& settings, const revision::Revision* revision);
   revision::NodeSettings settings_under(const revision::Revision& revision) const;
-  Status keep_plugins(RevisionReader& from, const revision::Revision& revision) const;
   Result<revision::Revision> first_revision();
   Result<revision::ChangePlan> plan_file(const revision::ApplyRequest& request,
                                          const revision::Revision& current,
                                          const revision::Survey& survey);
-  void warn_of_rebuilt_plugins(revision::ChangePlan& plan);
   Status check_plan(const revision::Revision& current, revision::ChangePlan& plan, bool will_apply);
 
   ReloadableDeployment file_;
-  RevisionReader::Cache cache_;  ///< Cleared when the operator may have replaced a plugin.
+  NodePlugins plugins_{file_};
+  bool takes_new_versions_ = true;  ///< As in RevisionReader::Builds.
+  RevisionReader::Cache cache_;     ///< Cleared when the operator may have replaced a plugin.
   std::string data_dir_;
-  std::string first_node_;  ///< Names the process's folder of kept plugins.
+  std::string first_node_;  ///< Names the process in the log.
   std::vector<FilePath> directories_;
   JoinOptions joining_;
   bool follows_file_ = false;
   bool has_refused_edits_ = false;
   std::optional<revision::SettingValues> started_with_;
-  std::optional<std::string> first_content_;  ///< Revision 0, if this process has run it.
+  std::optional<revision::PastRevision> first_;  ///< Revision 0, if this process has run it.
   Version offered_;
   Version running_;
   std::shared_ptr<const Tables> tables_;
 
   mutable std::mutex facts_mutex_;
   revision::LocalFacts facts_;
+  revision::SettingValues shared_settings_;  ///< For `tables_of`.
 };
 
 }  // namespace parley

@@ -122,7 +122,7 @@ Status SettingsPlan::choose_password(const OwnFile& own) {
                         verifies_password(last_read, *password);
     wanted_[password_setting] = running;
     if (is_same && !password) password_problem_ = password.error().message;
-    if (is_same || ignores_password_ || request_.is_rollback) return {};
+    if (is_same || ignores_password_ || request_.restores) return {};
   }
   if (!password) return password.error();
   const Result<std::string> verifier = make_password_verifier(*password);
@@ -183,9 +183,10 @@ void SettingsPlan::describe(revision::ChangePlan& plan) const {
     if (setting_in(before, key) == setting_in(wanted_, key))
       revision::copy_setting(before, record_.values, key);
   }
-  plan.edits = revision::differences_between(
-      revision::with_settings(revision::tree_of_file(running.text), before),
-      revision::tree_of_file(wanted.text));
+  std::ranges::copy(revision::differences_between(
+                        revision::with_settings(revision::tree_of_file(running.text), before),
+                        revision::tree_of_file(wanted.text)),
+                    std::inserter(plan.edits, plan.edits.begin()));
   running.text = wanted.text;
   std::ranges::copy(revision::differences_between(running, wanted), std::back_inserter(plan.edits));
   if (changed_.contains(password_setting) && wanted_.contains(password_setting)) {

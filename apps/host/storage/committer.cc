@@ -67,6 +67,7 @@ class ThreadedCommitter final : public Committer {
   }
 
   void commit(std::vector<StoreChange> batch, Done done) override {
+    is_writing_ = true;
     if (is_quick() && loop_.is_between_turns() && is_small(batch)) {
       Written written{};
       loop_.run_blocking([&] { written = write_timed(batch); });
@@ -81,6 +82,7 @@ class ThreadedCommitter final : public Committer {
     wake_.notify_one();
   }
 
+  void await() const override { is_writing_.wait(true); }
   bool is_quick() const override { return quick_syncs_left_ > 0; }
 
   Duration writing_for() const override {
@@ -106,6 +108,8 @@ class ThreadedCommitter final : public Committer {
     writing_since_ = SteadyClock::now();
     Written written = write(stores_, batch);
     writing_since_ = SteadyClock::time_point{};
+    is_writing_ = false;
+    is_writing_.notify_all();
     return written;
   }
 
@@ -128,6 +132,7 @@ class ThreadedCommitter final : public Committer {
   EventLoop& loop_;
   int quick_syncs_left_ = 1;  ///< Of the loop's thread.
   std::atomic<SteadyClock::time_point> writing_since_{};
+  std::atomic<bool> is_writing_ = false;
   std::mutex mutex_;
   std::condition_variable wake_;
   std::optional<Job> job_;
@@ -144,6 +149,7 @@ class SwitchingCommitter final : public Committer {
     if (!threaded_ && stores_.durable()) current_ = &threaded_.emplace(stores_, loop_);
     current_.load()->commit(std::move(batch), std::move(done));
   }
+  void await() const override { current_.load()->await(); }
   bool is_quick() const override { return current_.load()->is_quick(); }
   Duration writing_for() const override { return current_.load()->writing_for(); }
 

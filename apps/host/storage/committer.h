@@ -29,6 +29,8 @@ class Committer {
   /// Effect: writes and syncs the batch; then `done` is called on the loop's
   /// thread, possibly before this returns. One batch at a time.
   virtual void commit(std::vector<StoreChange> batch, Done done) = 0;
+  /// Blocks until the store has the current batch. Its `done` may come later.
+  virtual void await() const {}
   /// Whether the next batch should be committed between two turns of the loop, where a small one
   /// needs no other thread.
   virtual bool is_quick() const { return false; }

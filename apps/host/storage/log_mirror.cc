@@ -70,4 +70,29 @@ std::vector<StoreChange> LogMirror::as_changes(InstanceId instance) const {
   return changes;
 }
 
+void apply_change(const Persist& persist, Recovered& log) {
+  if (const auto* append = std::get_if<Append>(&persist.change)) {
+    log.records.push_back({LogIndex{last_of(log).value + 1}, to_bytes(append->record)});
+  } else if (const auto* truncate = std::get_if<TruncateSuffix>(&persist.change)) {
+    std::erase_if(log.records, [&](const auto& each) { return each.index >= truncate->index; });
+  } else if (const auto* snapshot = std::get_if<Snapshot>(&persist.change)) {
+    std::erase_if(log.records, [&](const auto& each) { return each.index <= snapshot->index; });
+    log.snapshot_index = snapshot->index;
+    log.snapshot_chunks.clear();
+    for (const SharedBytes& chunk : snapshot->chunks)
+      log.snapshot_chunks.push_back(to_bytes(chunk));
+  }
+}
+
+std::vector<StoreChange> changes_of(InstanceId instance, const Recovered& log) {
+  std::vector<StoreChange> changes;
+  Snapshot snapshot{log.snapshot_index, {log.snapshot_chunks.begin(), log.snapshot_chunks.end()}};
+  if (snapshot.index.value > 0) changes.push_back({instance, {std::move(snapshot)}});
+  for (const Recovered::Record& record : log.records) {
+    if (record.index > log.snapshot_index)
+      changes.push_back({instance, {Append{SharedBytes{record.bytes}}}});
+  }
+  return changes;
+}
+
 }  // namespace parley

@@ -39,4 +39,9 @@ class LogMirror {
   std::size_t bytes_ = 0;
 };
 
+/// Makes the change to a log that was read whole.
+void apply_change(const Persist& persist, Recovered& log);
+/// The changes that give an empty log this content.
+std::vector<StoreChange> changes_of(InstanceId instance, const Recovered& log);
+
 }  // namespace parley

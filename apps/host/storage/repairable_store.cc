@@ -15,7 +15,7 @@ namespace parley {
 
 RepairableStore::RepairableStore(const StoreFactory& factory, std::filesystem::path place,
                                  Config config, std::unique_ptr<Store> store, DiskReserve& reserve)
-    : factory_(factory),
+    : factory_(&factory),
       place_(std::move(place)),
       config_(std::move(config)),
       reserve_(reserve),
@@ -156,7 +156,8 @@ Result<std::vector<InstanceId>> RepairableStore::begin_repair() {
   if (failed_) return *failed_;
   // The snapshots go to both stores.
   reserve_.make_room(reserve_.target());
-  Result<std::unique_ptr<Store>> opened = open_replacement(factory_, place_, config_, 2, &reserve_);
+  Result<std::unique_ptr<Store>> opened =
+      open_replacement(*factory_, place_, config_, 2, &reserve_);
   if (!opened) return opened.error();
   replacement_ = std::move(*opened);
   replacement_->on_shortage(
@@ -225,12 +226,36 @@ Result<std::filesystem::path> RepairableStore::switch_stores() {
   Result<std::filesystem::path> aside = install_replacement(place_);
   if (!aside) return aside;
   hold_directory();
-  Result<std::unique_ptr<Store>> opened = factory_.open(place_, config_);
+  if (Status opened = open_again(*factory_); !opened) return opened.error();
+  return aside;
+}
+
+Status RepairableStore::open_again(const StoreFactory& factory) {
+  store_.reset();
+  Result<std::unique_ptr<Store>> opened = factory.open(place_, config_);
   if (!opened) return opened.error();
   store_ = std::move(*opened);
   connect_reserve();
-  if (Status read = recover_all(*store_); !read) return read.error();
-  return aside;
+  for (const auto& [instance, log] : logs_) {
+    const Result<Recovered> read = store_->recover_as_stream(instance);
+    if (!read) return read.error();
+    if (last_of(*read) != log.last())
+      return Error{ErrorCode::Io, place_.string() + ": a log has another length after opening"};
+  }
+  factory_ = &factory;
+  return {};
+}
+
+Status RepairableStore::reopen_with(const StoreFactory& factory) {
+  const std::lock_guard lock{mutex_};
+  if (failed_ || !check_directory()) return *failed_;
+  if (replacement_ != nullptr || garbage_token_.use_count() > 1)
+    return Error{ErrorCode::Unavailable,
+                 "store " + name() + " is busy with a repair or a deletion"};
+  Status opened = open_again(factory);
+  if (opened) return opened;
+  if (Status back = open_again(*factory_); !back) failed_ = back.error();
+  return opened;
 }
 
 }  // namespace parley

@@ -45,6 +45,10 @@ class RepairableStore final : public Store {
   /// For a log whose instance has stopped for good. A repair then leaves it in the old files, and
   /// waits for no snapshot of it.
   void abandon_log(InstanceId instance);
+  /// Closes the store, and opens its files with another build of its plugin, which outlives this.
+  /// After an error the earlier build has them again.
+  Status reopen_with(const StoreFactory& factory);
+
   /// Returns the instances whose next snapshot the repair waits for.
   Result<std::vector<InstanceId>> begin_repair();
   /// Returns where the damaged files are now; nullopt while a snapshot is missing. An error ends
@@ -60,8 +64,9 @@ class RepairableStore final : public Store {
   Status append_to_replacement(std::span<const StoreChange> changes);
   void abandon_repair_unless(const Status& status);
   Result<std::filesystem::path> switch_stores();
+  Status open_again(const StoreFactory& factory);
 
-  const StoreFactory& factory_;
+  const StoreFactory* factory_;
   const std::filesystem::path place_;
   const Config config_;
   DiskReserve& reserve_;

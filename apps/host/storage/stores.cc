@@ -24,6 +24,7 @@
 #include "apps/host/storage/store_remains.h"
 #include "apps/host/storage/store_replacement.h"
 #include "apps/host/storage/store_settings.h"
+#include "apps/host/storage/store_upgrade.h"
 #include "apps/service/resp_settings.h"
 #include "core/api/store_damage.h"
 #include "core/kernel/log_entry.h"
@@ -154,7 +155,7 @@ Result<std::size_t> Stores::open_store(const PluginUse& use) {
       factory->durable() ? open_durable(*factory, use) : factory->open(place, use.config);
   if (!store) return store.error();
   const std::lock_guard lock{commit_mutex_};
-  stores_.push_back({use, std::move(*store)});
+  stores_.push_back({use, std::move(*store), factory});
   if (factory->durable()) durable_ = true;
   return stores_.size() - 1;
 }
@@ -246,6 +247,7 @@ Result<std::map<InstanceId, Recovered>> Stores::add_instances(const Tables& runn
   if (tables_->deployment.revision == 0 && tables_->instances.size() == running.instances.size())
     return logs;
   if (Status claimed = claim(); !claimed) return claimed.error();
+  if (Status upgraded = follow_builds(); !upgraded) return upgraded.error();
   for (const InstanceRoute& route : tables_->instances) {
     const InstanceRoute* const before = running.instance(route.id);
     const bool is_running = before != nullptr && before->hosts.contains(self_);
@@ -499,6 +501,31 @@ Stores::~Stores() {
   reclaimer_ = {};
   stores_.clear();
   if (lock_ >= 0) ::close(lock_);
+}
+
+Status Stores::follow_builds() {
+  for (std::size_t i = 0; i < stores_.size(); ++i) {
+    Opened& each = stores_[i];
+    const StoreFactory* const next = tables_->catalogue->store(each.use.name);
+    if (next == nullptr || next == each.factory) continue;
+    const std::lock_guard lock{commit_mutex_};
+    if (reclaimer_.joinable()) reclaimer_.join();
+    std::vector<InstanceId> logs;
+    for (const auto& [instance, place] : store_of_instance_) {
+      if (place == i) logs.push_back(instance);
+    }
+    Status moved =
+        upgrade_store(each.store, *next, directory_ / each.use.name, each.use.config, logs);
+    if (!moved) return moved;
+    each.factory = next;
+  }
+  return {};
+}
+
+Result<Recovered> Stores::read_log(InstanceId instance) {
+  const std::lock_guard lock{commit_mutex_};
+  const std::optional<std::size_t> place = place_of(instance);
+  return place ? stores_[*place].store->recover(instance) : Recovered{};
 }
 
 Result<std::map<InstanceId, Recovered>> Stores::recover() {

@@ -46,6 +46,8 @@ class Stores {
   /// beside `commit`, as may erase_deleted.
   Result<std::map<InstanceId, Recovered>> add_instances(const Tables& running,
                                                         std::shared_ptr<const Tables> next);
+  /// What has been committed of a running instance. It may run beside `commit`.
+  Result<Recovered> read_log(InstanceId instance);
   /// Erases the logs of Deployment::deleted that erase_deleted_logs releases. Precondition: the
   /// node has stopped those instances.
   Status erase_deleted();
@@ -75,6 +77,7 @@ class Stores {
   std::optional<std::size_t> place_named(const std::string& name) const;
   Status claim();
   Result<std::size_t> open_store(const PluginUse& use);
+  Status follow_builds();
   Status open_former_stores();
   Status remove_unused_stores();
   Status place_guard();
@@ -94,6 +97,7 @@ class Stores {
   struct Opened {
     PluginUse use;
     std::unique_ptr<Store> store;
+    const StoreFactory* factory = nullptr;
     bool touched = false;
   };
   const Tables* tables_;

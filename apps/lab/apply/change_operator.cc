@@ -11,8 +11,12 @@ ChangeOperator::ChangeOperator(RunContext& run)
   const std::vector<revision::ChangeRequest>& all = run.script->requests();
   for (std::size_t i = 0; i < all.size(); ++i)
     requests_.push_back({all[i], i + 1, run.script->added_by(i)});
-  if (run.plan.has_operator && run.simulator.has_users_plugins())
-    requests_.push_back({{all.back().content}, all.size(), {}, true});
+  if (!run.plan.has_operator || !run.simulator.has_users_plugins()) return;
+  // Under the same version, under a new one, or both. Some runs then return to the first build.
+  for (const int upgrades :
+       std::array<std::vector<int>, 4>{{{1}, {2}, {1, 2}, {1, 0}}}.at(run.seed % 4))
+    requests_.push_back(
+        {{all.back().content}, all.size(), {}, static_cast<std::uint8_t>(upgrades)});
 }
 
 void ChangeOperator::prepare_hosts(Change& change) {
@@ -26,11 +30,10 @@ void ChangeOperator::prepare_hosts(Change& change) {
     }
     run_.hosts.schedule(draw_up_to(prng_, 500ms), [this, node] { run_.nodes.release(node); });
   }
-  if (!std::exchange(change.upgrades_plugins, false)) return;
-  for (PrincipalId node{0}; node.value < run_.world.nodes_count(); ++node.value) {
-    PluginBuild& build = run_.nodes.machine(node).files.build;
-    build = {static_cast<std::uint8_t>(build.upgrades + 1)};
-  }
+  const std::optional<std::uint8_t> upgrades = std::exchange(change.build, std::nullopt);
+  if (!upgrades) return;
+  for (PrincipalId node{0}; node.value < run_.world.nodes_count(); ++node.value)
+    run_.nodes.machine(node).files.build = {*upgrades};
   ++run_.notes["apply_plugin_upgraded"];
 }
 
@@ -46,6 +49,22 @@ PrincipalSet ChangeOperator::known_down() const {
     if (run_.nodes.machine(node).exit) nodes.insert(node);
   }
   return nodes & run_.latest.present();
+}
+
+/// Whether a majority of the new copy's members waits to recover, as their logs report. The change
+/// would be abandoned only after a minute.
+bool ChangeOperator::has_lost_successor() const {
+  const revision::PlanStep* const step = run_.latest.step();
+  if (step == nullptr || step->kind != revision::StepKind::Handover) return false;
+  const PrincipalSet& members = run_.latest.instance(step->instance)->members;
+  const auto waits = [&](PrincipalId node) {
+    const Node* const kernel = run_.world.kernel(node);
+    return kernel != nullptr && kernel->tables().instance(step->instance) != nullptr &&
+           kernel->participation(step->instance) == Participation::Recovering &&
+           kernel->recovery_guard()->has_unrepaired_loss();
+  };
+  return std::cmp_greater_equal(std::ranges::count_if(members.members(), waits),
+                                majority(members.size()));
 }
 
 void ChangeOperator::complete() {
@@ -70,6 +89,7 @@ void ChangeOperator::poll() {
   };
   if (!node_ || !is_trusted(*node_)) node_ = run_.draw_node(prng_, is_trusted);
   if (!node_) return;
+  if (run_.covered.is_healed && has_lost_successor()) give_up(false);
   if (latest.number == giving_up_.first && latest.is_abandonable() && !latest.is_cancelling)
     return giving_up_.second ? request(true) : cancel();
   // A command that failed or was interrupted may still have been decided.
@@ -94,6 +114,10 @@ void ChangeOperator::request(bool supersedes) {
   is_requesting_ = true;
   revision::ChangeRequest change = requests_.front().request;
   change.changes_settings = supersedes;
+  // The plan would show a build that nobody meant to apply, so the operator puts the right one
+  // back.
+  for (PrincipalId node{0}; node.value < run_.world.nodes_count(); ++node.value)
+    run_.nodes.machine(node).files.build.is_altered = false;
   known_down().for_each([&](PrincipalId node) { change.without.push_back(run_.name(node)); });
   run_.narrate(
       *node_,

@@ -23,6 +23,7 @@ class ChangeOperator {
   /// Keeps trying to cancel the change in progress, or to supersede it, while that is possible.
   void give_up(bool supersedes) { giving_up_ = {run_.latest.number, supersedes}; }
   void on_crashed(PrincipalId node);
+  bool is_requesting() const { return is_requesting_; }
   bool has_work() const { return !requests_.empty(); }
   /// What keeps the cluster from being complete and healthy; empty if nothing does.
   std::string unfinished() const;
@@ -32,12 +33,13 @@ class ChangeOperator {
     revision::ChangeRequest request;
     std::size_t document;
     PrincipalSet added{};
-    bool upgrades_plugins = false;
+    std::optional<std::uint8_t> build{};  ///< PluginBuild::upgrades of the files to install first.
   };
 
   void prepare_hosts(Change& change);
   void give_file(PrincipalId node, std::size_t document);
   PrincipalSet known_down() const;
+  bool has_lost_successor() const;
   void complete();
   void request(bool supersedes);
   void cancel();

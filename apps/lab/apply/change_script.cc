@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lab/apply/change_script.h"
 
+#include "apps/assembly/plugin_uses.h"
 #include "apps/assembly/reload_rules.h"
 #include "apps/control/revision/electorate.h"
 #include "apps/lab/redis/redis_workload.h"
@@ -18,6 +19,7 @@ revision::Survey survey_without_faults(const revision::Revision& current, const 
   for (const revision::InstanceRecord& each : current.instances) {
     if (!each.members.empty()) survey.objects[each.id].members = each.members;
   }
+  current.present().for_each([&](PrincipalId node) { survey.local[node]; });
   if (survey.voters.empty()) survey.voters = revision::preferred_voters(first, survey.objects, {});
   return survey;
 }
@@ -86,7 +88,7 @@ Status ChangeScript::rehearse(const Deployment& first) {
   for (const revision::InstanceRecord& each : current.instances) kept_.insert(each.id);
   const Result<revision::Contents> initial = read(current.documents.front());
   if (!initial) return initial.error();
-  current.documents.front().plugins = initial->plugins;
+  current.documents.front().plugins = revision::pins_of_earlier_release(initial->plugins);
   all_instances_ = initial->deployment;
   include(first, *initial);
   for (const revision::ChangeRequest& request : requests_) {

@@ -75,6 +75,7 @@ class ChangeWorkload final : public Workload {
     faults_.poll();
     operator_.poll();
     run_.is_applying = operator_.has_work();
+    run_.is_planning = operator_.is_requesting();
     if (repeats_calls_ && run_.is_applying && prng_.below(polls_per_repeated_call) == 0)
       repeated_.write();
     run_.violate(repeated_.violation());

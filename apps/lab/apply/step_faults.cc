@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lab/apply/step_faults.h"
 
+#include "apps/control/repair/history_monitor.h"
 #include "apps/control/revision/revision_control.h"
 #include "apps/service/encoded_call.h"
 #include "core/objects/engine.h"
@@ -222,9 +223,15 @@ void StepFaults::mend_instance() {
 
 void StepFaults::poll() {
   if (broken_) mend_instance();
-  // A node that waits after a torn append or a loss may need every other member.
-  const bool needs_all =
-      run_.world.now() > abandoned_at_ + 10s && !run_.storage.not_voting(run_.faulty).empty();
+  // A node that waits after a torn append, a loss or a late start may need every other member.
+  const auto awaits_witness = [&](PrincipalId node) {
+    return std::ranges::any_of(run_.latest.instances, [&](const auto& each) {
+      return !missing_witnesses_on(*run_.world.kernel(node), each.id).empty();
+    });
+  };
+  const bool needs_all = abandoned_ && run_.world.now() > abandoned_at_ + 10s &&
+                         (!run_.storage.not_voting(run_.faulty).empty() ||
+                          std::ranges::any_of(run_.nodes.running(), awaits_witness));
   if (!abandoned_ || (!watch_.is_over(abandoned_->second) && !needs_all)) return;
   run_.nodes.release(abandoned_->first);
   abandoned_.reset();

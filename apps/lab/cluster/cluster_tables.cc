@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lab/cluster/cluster_tables.h"
 
+#include "apps/assembly/plugin_uses.h"
 #include "apps/lab/replay/earlier_release.h"
 #include "apps/lab/world/durable_events.h"
 #include "apps/service/handover/handover_object.h"
@@ -43,11 +44,12 @@ Result<revision::Contents> ClusterTables::read(const revision::Document& documen
     contents->catalogue = both;
   }
   use_build(*contents, build);
+  record_document(document, *contents);
   return contents;
 }
 
 Result<DeploymentVersion> ClusterTables::of_file(const HostFiles& files, const ClusterHint& hint) {
-  if (!sources_.read && files.build == PluginBuild{}) return sources_.settings[files.settings];
+  if (!sources_.read && !has_users_plugins_) return sources_.settings[files.settings];
   std::string file = std::to_string(files.document) + ' ' + std::to_string(hint.revision);
   for (const std::string& name : hint.principals) file += ' ' + name;
   return cached({file, files.settings, {files.build}}, [&] {
@@ -61,12 +63,16 @@ Result<DeploymentVersion> ClusterTables::of_file(const HostFiles& files, const C
 
 Result<DeploymentVersion> ClusterTables::of_revision(const revision::Revision& revision,
                                                      std::size_t settings,
-                                                     const std::vector<PluginBuild>& builds) {
+                                                     const std::vector<PluginBuild>& builds,
+                                                     const PrincipalSet& process) {
   PARLEY_ASSERT(builds.size() == revision.documents.size());
-  return cached({std::string{text_of(encode_revision(revision))}, settings, builds}, [&] {
+  std::string key{text_of(encode_revision(revision))};
+  key += std::to_string(revision.earlier_code(process).value_or(builds.size()));
+  return cached({key, settings, builds}, [&] {
     auto build = builds.begin();
-    return compose(revision,
-                   [&](const revision::Document& each) { return read(each, settings, *build++); });
+    return compose(
+        revision, [&](const revision::Document& each) { return read(each, settings, *build++); },
+        process);
   });
 }
 

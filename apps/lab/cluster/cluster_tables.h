@@ -35,6 +35,7 @@ class ClusterTables {
   const Sources& sources() const { return sources_; }
   void add_settings(DeploymentVersion version) { sources_.settings.push_back(std::move(version)); }
   const Tables& first() const { return *sources_.settings.front().tables; }
+  bool has_users_plugins() const { return has_users_plugins_; }
   std::uint32_t nodes_count() const;
   const std::string& name_of(PrincipalId node) const;
 
@@ -42,9 +43,10 @@ class ClusterTables {
                                   PluginBuild build) const;
   /// With the numbers of the hint, unless that is empty.
   Result<DeploymentVersion> of_file(const HostFiles& files, const ClusterHint& hint = {});
-  /// `builds` has one for each document.
+  /// `builds` has one for each document. `process` is as in revision::compose.
   Result<DeploymentVersion> of_revision(const revision::Revision& revision, std::size_t settings,
-                                        const std::vector<PluginBuild>& builds);
+                                        const std::vector<PluginBuild>& builds,
+                                        const PrincipalSet& process = {});
   Result<DeploymentVersion> build(const revision::Contents& contents, std::size_t settings);
 
  private:
@@ -55,6 +57,7 @@ class ClusterTables {
                                    const std::function<Result<revision::Contents>()>& contents);
 
   Sources sources_;
+  bool has_users_plugins_ = parley::has_users_plugins(first().deployment, *first().catalogue);
   std::vector<std::shared_ptr<const Catalogue>> catalogues_;
   std::map<Key, DeploymentVersion> versions_;
 };

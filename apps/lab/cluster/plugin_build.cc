@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lab/cluster/plugin_build.h"
 
-#include "apps/control/code/kept_plugins.h"
+#include <algorithm>
+#include "apps/assembly/plugin_uses.h"
 
 namespace parley {
 namespace {
@@ -32,22 +33,13 @@ class AlteredObject final : public Object {
   std::unique_ptr<Object> inner_;
 };
 
-class RebuiltFactory final : public ObjectFactory {
+class AlteredFactory final : public ObjectFactory {
  public:
-  RebuiltFactory(const Plugin& original, PluginBuild build)
-      : inner_(std::static_pointer_cast<const ObjectFactory>(original.factory)),
-        descriptor_(*original.descriptor),
-        version_(descriptor_.version == nullptr ? "" : descriptor_.version),
-        is_altered_(build.is_altered) {
-    if (build.upgrades > 0) version_ += '.' + std::to_string(build.upgrades);
-    descriptor_.version = version_.c_str();
-  }
+  explicit AlteredFactory(const Plugin& original)
+      : inner_(std::static_pointer_cast<const ObjectFactory>(original.factory)) {}
 
-  const parley_plugin& descriptor() const { return descriptor_; }
   std::unique_ptr<Object> create(const Config& config) const override {
-    std::unique_ptr<Object> object = inner_->create(config);
-    if (is_altered_) return std::make_unique<AlteredObject>(std::move(object));
-    return object;
+    return std::make_unique<AlteredObject>(inner_->create(config));
   }
   std::string_view ado_source() const override { return inner_->ado_source(); }
   LogCompatibility log_compatibility(const Config& config) const override {
@@ -56,10 +48,36 @@ class RebuiltFactory final : public ObjectFactory {
 
  private:
   std::shared_ptr<const ObjectFactory> inner_;
-  parley_plugin descriptor_;
-  std::string version_;
-  bool is_altered_;
 };
+
+Plugin rebuilt(const Plugin& original, PluginBuild build) {
+  struct Owner {
+    parley_plugin descriptor;
+    std::string version;
+    std::shared_ptr<void> factory;
+  };
+  const auto owner = std::make_shared<Owner>(
+      Owner{*original.descriptor, revision::PluginPin::parse(revision::pin_of(original)).version,
+            original.factory});
+  // A backend needs a new version for an object that cannot be handed over.
+  const int versions = build.upgrades / (original.descriptor->kind == PARLEY_KIND_BACKEND ? 1 : 2);
+  if (versions > 0) owner->version += '.' + std::to_string(versions);
+  owner->descriptor.version = owner->version.c_str();
+  if (build.is_altered && original.descriptor->kind == PARLEY_KIND_OBJECT)
+    owner->factory = std::shared_ptr<ObjectFactory>{std::make_shared<AlteredFactory>(original)};
+  return {&owner->descriptor,
+          {owner, owner->factory.get()},
+          original.file,
+          "sha256:" + build.name() + " simulated"};
+}
+
+/// Null unless the plugin is the user's.
+const Plugin* users_plugin(const UsedPlugin& used, const Catalogue& catalogue) {
+  const Plugin* const plugin = catalogue.find(used.kind, used.use->name);
+  if (used.kind == PARLEY_KIND_OBJECT)
+    return has_users_plugin(*used.object, catalogue) ? plugin : nullptr;
+  return plugin != nullptr && !plugin->build.empty() ? plugin : nullptr;
+}
 
 }  // namespace
 
@@ -70,28 +88,33 @@ bool has_users_plugin(const ObjectEntry& object, const Catalogue& catalogue) {
          catalogue.object(use.name)->log_compatibility(use.config).version != every_parley_release;
 }
 
-void use_build(revision::Contents& contents, PluginBuild build) {
-  const auto rebuilt = std::make_shared<Catalogue>();
-  for (const ObjectEntry& object : contents.deployment.objects) {
-    if (!has_users_plugin(object, *contents.catalogue)) continue;
-    const Plugin& original = *contents.catalogue->find(PARLEY_KIND_OBJECT, object.object.name);
-    const auto factory = std::make_shared<RebuiltFactory>(original, build);
-    rebuilt->add(build == PluginBuild{}
-                     ? original
-                     : Plugin{&factory->descriptor(), std::shared_ptr<ObjectFactory>{factory},
-                              original.file});
-  }
-  contents.plugins =
-      KeptPlugins::versions_in(contents.deployment, *rebuilt, [](const Plugin&) { return true; });
-  if (contents.plugins.empty()) return;
-  add_plugins(*rebuilt, *contents.catalogue);
-  contents.catalogue = rebuilt;
+bool has_users_plugins(const Deployment& deployment, const Catalogue& catalogue) {
+  return std::ranges::any_of(used_plugins(deployment), [&](const UsedPlugin& each) {
+    return users_plugin(each, catalogue) != nullptr;
+  });
 }
 
-void add_plugins(Catalogue& to, const Catalogue& from) {
-  for (std::uint32_t kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_COMPONENT; ++kind) {
-    for (const Plugin* plugin : from.of_kind(parley_kind{kind})) to.add(*plugin);
+void use_build(revision::Contents& contents, PluginBuild build) {
+  const auto catalogue = std::make_shared<Catalogue>();
+  contents.plugins.clear();
+  for (const UsedPlugin& each : used_plugins(contents.deployment)) {
+    const Plugin* const original = users_plugin(each, *contents.catalogue);
+    if (original == nullptr) continue;
+    const Plugin plugin = rebuilt(*original, build);
+    contents.plugins[plugin_key(each.kind, each.use->name)] = revision::pin_of(plugin);
+    catalogue->add(plugin);
   }
+  if (contents.plugins.empty()) return;
+  add_plugins(*catalogue, *contents.catalogue);
+  contents.catalogue = catalogue;
+}
+
+std::string PluginBuild::name() const {
+  return std::to_string(upgrades) + (is_altered ? "x" : "");
+}
+
+PluginBuild PluginBuild::named(std::string_view name) {
+  return {static_cast<std::uint8_t>(std::stoul(std::string{name})), name.ends_with('x')};
 }
 
 }  // namespace parley

@@ -24,6 +24,8 @@ class ClusterObserver : public WorldObserver {
   virtual void on_stored(PrincipalId /*node*/, const revision::Revision& /*revision*/) {}
   /// The node has booted, or has taken other tables.
   virtual void on_tables(PrincipalId /*node*/) {}
+  /// The node is about to restart a program with other code.
+  virtual void on_upgrading(PrincipalId /*node*/, InstanceId /*program*/) {}
   /// The node is about to erase its log of an instance that `running` has deleted.
   virtual void on_erased(PrincipalId /*node*/, InstanceId /*instance*/, const Tables& /*running*/) {
   }
@@ -45,6 +47,7 @@ struct SimulatedMachine {
   std::vector<std::string> earlier_nodes{};  ///< As in JoinRule.
   bool guards_revisions = true;
   bool asks_only_known_peers = false;
+  bool trusts_versions = false;
   bool forces_founding = false;
   bool lacks_history_ids = false;  ///< Like release 0.2.0.
   unsigned holds = 0;              ///< It does not start while anything holds it down.

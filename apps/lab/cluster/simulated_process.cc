@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lab/cluster/simulated_process.h"
 
+#include "apps/assembly/program_upgrade.h"
 #include "apps/assembly/reload_rules.h"
 #include "apps/control/backup/backup_monitor.h"
 #include "apps/control/start/node_start.h"
@@ -104,6 +105,22 @@ StorageActivity SimulatedProcess::storage() const {
           .has_failed = has_failed_};
 }
 
+Result<Recovered> SimulatedProcess::read_log(InstanceId instance) {
+  Disk written = cluster_.world().disk(node_);
+  written.sync(written.appended());
+  return written.recover()[instance];
+}
+
+void SimulatedProcess::write_log(std::vector<StoreChange> changes) {
+  cluster_.world().disk(node_).append(std::move(changes));
+}
+
+revision::LocalFacts SimulatedProcess::local_facts() {
+  revision::LocalFacts facts;
+  installation_.add_to(facts);
+  return facts;
+}
+
 /// A crash may come before the write, or between the write and its answer.
 void SimulatedProcess::write_aside(std::function<Status()> write, Done done) {
   after(cluster_.draw_delay(record_sync_max), [this, write, done] {
@@ -118,9 +135,6 @@ void SimulatedProcess::adopt(revision::SharedRevision revision, bool check_only,
   after(cluster_.draw_delay(loading_time_max), [=, this] {
     if (cluster_.world().paused_until(node_) >= cluster_.world().now())
       return adopt(revision, check_only, done);
-    if (installation_.revision() == nullptr) {
-      if (const auto first = installation_.first_revision(); !first) return done(first.error());
-    }
     done(take(revision, check_only));
   });
 }
@@ -128,10 +142,13 @@ void SimulatedProcess::adopt(revision::SharedRevision revision, bool check_only,
 Status SimulatedProcess::take(const revision::SharedRevision& revision, bool check_only) {
   if (!control_.is_running() || has_failed_)
     return Error{ErrorCode::Unavailable, "the node is stopping"};
-  const Result<DeploymentVersion> next = installation_.open(revision);
+  const Result<DeploymentVersion> next = installation_.open(revision, check_only);
   if (!next) return next.error();
   const auto check = revision == nullptr ? check_reload : check_adoption;
   Status status = check(cluster_.tables_of(node_), *next->tables, self());
+  if (status)
+    status = check_program_upgrades(cluster_.tables_of(node_), *next->tables, self(),
+                                    std::bind_front(&SimulatedProcess::read_log, this));
   if (status) status = installation_.claim(*next->tables, self(), check_only);
   if (!status || check_only) return status;
   Reload reload = next->reload_of(self());
@@ -141,8 +158,15 @@ Status SimulatedProcess::take(const revision::SharedRevision& revision, bool che
                                        : kernel().machine(log.first) != nullptr &&
                                              kernel().suspension(log.first) == nullptr;
   });
+  for (const InstanceId program : upgraded_programs(kernel().tables(), *next->tables, self()))
+    cluster_.notify(&ClusterObserver::on_upgrading, node_, program);
   cluster_.follow(node_, *next);
-  if (status = control_.prepare(reload); !status) shut_down(status.error());
+  if (status = control_.prepare(reload); !status) {
+    shut_down(status.error());
+    // The kernel must not give a log to code that has not claimed it.
+    for (const ProgramEntry& program : next->tables->deployment.programs)
+      reload.recovered.erase(program.instance);
+  }
   cluster_.world().reload(node_, reload);
   control_.follow_kernel();
   service().reload(cluster_.hosts().quota());

@@ -45,6 +45,8 @@ class SimulatedProcess final : private NodeEnvironment,
   void record_rejected_snapshot(InstanceId /*object*/) override {}
   StorageActivity storage() const override;
   FilePath directory() const override { return cluster_.machine(node_).directory(); }
+  Result<Recovered> read_log(InstanceId instance) override;
+  void write_log(std::vector<StoreChange> changes) override;
   ManagedDisk& disk() override { return storage_; }
   StoreInspector& store_inspector() override { return storage_; }
   BackupQueue& backup_queue() override { return storage_; }
@@ -60,7 +62,11 @@ class SimulatedProcess final : private NodeEnvironment,
   void adopt(revision::SharedRevision revision, bool check_only, Done done) override;
   void plan(revision::SharedRevision current, Planning planning, bool will_apply,
             Planned done) override;
+  Result<std::shared_ptr<const Tables>> tables_of(const revision::Document& document) override {
+    return installation_.tables_of(document);
+  }
   std::uint64_t memory_free_bytes() override { return 0; }
+  revision::LocalFacts local_facts() override;
 
   Installation installation_;
   ModelledStorage storage_{cluster_, node_};

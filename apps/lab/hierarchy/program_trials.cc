@@ -122,9 +122,10 @@ void ProgramTrials::act() {
   for (const auto& [id, trial] : trials_) trial->act();
 }
 
-void ProgramTrials::on_booted(PrincipalId node) {
+void ProgramTrials::on_booted(PrincipalId node, std::optional<InstanceId> only) {
   for (const auto& [id, trial] : trials_) {
-    if (tables_.instance(id)->hosts.contains(node)) trial->on_begun(node.value);
+    if (only.value_or(id) == id && tables_.instance(id)->hosts.contains(node))
+      trial->on_begun(node.value);
   }
 }
 

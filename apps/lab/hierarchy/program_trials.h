@@ -47,7 +47,7 @@ class ProgramTrials {
   void give(PrincipalId node, InstanceId instance, PortId port, const Bytes& arguments,
             Duration after) const;
 
-  void on_booted(PrincipalId node);
+  void on_booted(PrincipalId node, std::optional<InstanceId> only = {});
   /// For the changes of membership among them.
   void on_notes(PrincipalId node, const std::vector<NodeOutput::Noted>& notes);
   /// The component has answered an input.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "apps/control/code/kept_plugins.h"
 #include "apps/control/repair/divergence_guard.h"
 #include "apps/control/start/first_contact.h"
 #include "apps/lab/run/workloads.h"
@@ -26,6 +27,13 @@ class AdviceFollower final : public Workload {
       if (is_unused(run_.nodes.machine(node).directory())) return;
       later(node, [this, node] {
         count(node, "restarted");
+        run_.nodes.stop(node, true);
+      });
+    } else if (says(message, "copy the current file")) {
+      run_.hosts.schedule(1s + draw_up_to(prng_, 2s), [this, node] { restart_waiting(node); });
+    } else if (says(message, "copy the folder")) {
+      later(node, [this, node, message] {
+        copy_kept_plugins(node, message);
         run_.nodes.stop(node, true);
       });
     } else if (says(message, "run `parley objects rebuild")) {
@@ -57,6 +65,8 @@ class AdviceFollower final : public Workload {
     if (says(message, "--renew") && run_.is_applying) {
       // The next change goes on without the node, and the object is renewed afterwards.
       if (run_.latest.number == 0) return on_exited(node, {ErrorCode::Io, message});
+    } else if (says(message, "copy the folder")) {
+      copy_kept_plugins(node, message);
     } else if (says(message, "put it back")) {
       if (run_.storage.put_back(node)) count(node, "directory_put_back");
     } else if (says(message, "never been ready")) {
@@ -65,6 +75,27 @@ class AdviceFollower final : public Workload {
       move_data_away(node, message);
     }
     run_.nodes.start(node);
+  }
+
+  /// The hosts get the current file when a change has finished.
+  void restart_waiting(PrincipalId node) {
+    if (run_.world.alive(node)) return;
+    if (run_.is_applying) return run_.hosts.schedule(1s, [this, node] { restart_waiting(node); });
+    count(node, "restarted");
+    run_.nodes.stop(node, true);
+  }
+
+  void copy_kept_plugins(PrincipalId node, const std::string& advice) {
+    const auto source = run_.draw_node(prng_, [&](PrincipalId each) {
+      if (says(advice, " into ")) return says(advice, "directory of " + run_.name(each) + " into ");
+      return each != node && !run_.storage.is_stray(each) && !run_.storage.losses().contains(each);
+    });
+    if (!source) return;
+    count(node, "plugins_copied");
+    const FilePath folder = run_.nodes.machine(node).directory() / KeptPlugins::folder;
+    for (const FilePath& file :
+         (run_.nodes.machine(*source).directory() / KeptPlugins::folder).readable_entries())
+      static_cast<void>((folder / file.filename()).replace(view_of(*file.read())).ok());
   }
 
   void move_data_away(PrincipalId node, const std::string& message) {

@@ -2,6 +2,7 @@
 #include "apps/lab/operations/cluster_faults.h"
 
 #include "apps/assembly/numbering.h"
+#include "apps/control/repair/history_monitor.h"
 #include "apps/control/revision/cluster_identity.h"
 #include "apps/lab/operations/marker_writes.h"
 #include "apps/lab/run/run.h"
@@ -245,6 +246,15 @@ void ClusterFaults::mount(PrincipalId node, Disk disk, Duration length) {
 
 /// The hosts get the same build, and one node restarts.
 void ClusterFaults::rebuild_plugin(PrincipalId node) {
+  const auto has_founded = [&](const ObjectEntry& object) {
+    return std::ranges::any_of(run_.nodes.running(), [&](PrincipalId each) {
+      return history_id_on(*run_.world.kernel(each), object.instance) != 0;
+    });
+  };
+  // During a plan that would be an upgrade, and before the founding an installation.
+  if (run_.is_planning || (run_.latest.number == 0 &&
+                           !std::ranges::all_of(run_.tables.deployment.objects, has_founded)))
+    return;
   for (PrincipalId each{0}; each.value < run_.world.nodes_count(); ++each.value)
     run_.nodes.machine(each).files.build.is_altered = true;
   ++injected_[FaultClass::RebuiltPlugin];

@@ -5,6 +5,7 @@
 #include <deque>
 #include <utility>
 
+#include "apps/assembly/plugin_uses.h"
 #include "apps/assembly/runners/object_role.h"
 #include "apps/assembly/runners/runner_notes.h"
 #include "apps/service/capabilities.h"
@@ -12,7 +13,6 @@
 #include "core/kernel/recovery/history_exchange.h"
 #include "core/objects/engine.h"
 #include "core/pool/role_machine.h"
-#include "apps/assembly/plugin_uses.h"
 
 namespace parley {
 namespace {
@@ -32,7 +32,6 @@ std::uint64_t guarantees_gained(const Capabilities& backend) {
     return PARLEY_GUARANTEE_RECOVERS | PARLEY_GUARANTEE_RECONFIGURES;
   return 0;
 }
-
 
 }  // namespace
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lab/run/excuses.h"
 
+#include "apps/control/repair/history_monitor.h"
 #include "apps/service/comparison/state_comparison.h"
 #include "core/kernel/recovery/guard.h"
 
@@ -57,6 +58,17 @@ bool has_no_majority_state(const RunContext& run, const InstanceRoute& object) {
          });
 }
 
+/// Two members are empty then, and the late one cannot show that it has never voted.
+bool has_lost_only_witness(const RunContext& run, const InstanceRoute& object) {
+  const auto has_refused = [&](PrincipalId node) {
+    return run.storage.losses().contains(node) && run.nodes.machine(node).exit.has_value();
+  };
+  return std::ranges::any_of(run.nodes.running(), [&](PrincipalId node) {
+    const PrincipalSet witnesses = missing_witnesses_on(*run.world.kernel(node), object.id);
+    return !witnesses.empty() && std::ranges::all_of(witnesses.members(), has_refused);
+  });
+}
+
 }  // namespace
 
 std::optional<Excuse> find_excuse(const RunContext& run) {
@@ -68,6 +80,8 @@ std::optional<Excuse> find_excuse(const RunContext& run) {
       excuse = {"a diverged state spread before it was found, and no majority agrees", false};
     if (cannot_spare_diverged_replica(run, object))
       excuse = {"a replica diverged, and the others were no intact majority", false};
+    if (has_lost_only_witness(run, object))
+      excuse = {"a member that cannot recover lost its disk before another had joined", false};
     for (const auto& [node, loss] : run.storage.losses()) {
       if (!object.hosts.contains(node)) continue;
       // Every peer could have told it, so another member's trouble is no excuse.

@@ -60,6 +60,13 @@ class LogChecks final : public Workload {
                      ": expected a damaged frame to be dropped, found it delivered as authentic"});
   }
 
+  void on_tables(PrincipalId node) override {
+    if (run_.nodes.tables_of(node).deployment.revision == 0 || !on_other_file_.contains(node))
+      return;
+    on_other_file_.erase(node);
+    for (const InstanceRoute& missed : run_.tables.instances) unwatched_.insert(missed.id);
+  }
+
   void on_booted(PrincipalId node) override {
     const Tables& own = run_.nodes.tables_of(node);
     on_other_file_.erase(node);

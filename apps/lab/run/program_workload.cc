@@ -51,6 +51,12 @@ void ProgramWorkload::on_booted(PrincipalId node) {
   if (is_founder(node)) trials_.on_booted(node);
 }
 
+void ProgramWorkload::on_upgrading(PrincipalId node, InstanceId program) {
+  if (!is_founder(node) || !trials_.programs().judges(program)) return;
+  hierarchies_.on_restart(node, program);
+  trials_.on_booted(node, program);
+}
+
 void ProgramWorkload::on_crashed(PrincipalId node) {
   if (!is_founder(node) || run_.faulty.contains(node)) return;
   hierarchies_.on_restart(node);

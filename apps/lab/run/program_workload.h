@@ -27,6 +27,7 @@ class ProgramWorkload final : public Workload {
   void begin() override;
   void on_calm() override;
   void on_booted(PrincipalId node) override;
+  void on_upgrading(PrincipalId node, InstanceId program) override;
   void on_crashed(PrincipalId node) override;
   void on_step(PrincipalId node, const NodeInput& input, const std::vector<std::uint64_t>& chosen,
                const NodeOutput& output) override;

@@ -47,6 +47,7 @@ class Run final : private ClusterObserver {
       cluster_.machine(node).lacks_history_ids = mutation == OperatorMutation::NoHistoryIds;
       cluster_.machine(node).forces_founding = mutation == OperatorMutation::OldFoundingRule;
       cluster_.machine(node).guards_revisions = mutation != OperatorMutation::UnguardedRevision;
+      cluster_.machine(node).trusts_versions = mutation == OperatorMutation::TrustsVersions;
       cluster_.machine(node).asks_only_known_peers =
           mutation == OperatorMutation::AsksOnlyKnownPeers;
     }

@@ -46,6 +46,7 @@ struct RunContext {
   const Tables* current = &tables;  ///< and its tables.
   std::size_t document = 0;         ///< The last one that the operator has applied in full.
   bool is_applying = false;         ///< The operator has changes left.
+  bool is_planning = false;         ///< A node may be about to read its plugin folder for a plan.
   PrincipalSet absent{};            ///< The operator knows that they are down for long.
   bool has_diverged = false;        ///< A fault has changed the memory of a replica.
   Invariants invariants{};

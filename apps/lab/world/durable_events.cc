@@ -51,8 +51,9 @@ std::size_t DurableEvents::on_crashed(PrincipalId node) {
 
 bool DurableEvents::is_busy(const World& world) const {
   const auto is_of_role = [&](const TimerKey& key) {
+    const auto timer = static_cast<std::uint32_t>(key.timer);  // Without the machine's generation.
     return key.instance == instance_ && key.owner == TimerKey::Owner::Machine &&
-           (key.timer < timer_engine_tick.value || key.timer == RoleMachine::timer_continue.value);
+           (timer < timer_engine_tick.value || timer == RoleMachine::timer_continue.value);
   };
   for (std::uint32_t node = 0; node < waiting_.size(); ++node) {
     const bool has_events = std::any_of(waiting_[node].begin(), waiting_[node].end(),

@@ -171,10 +171,11 @@ std::optional<Violation> HierarchyWatch::check_round(const Hierarchy& hierarchy,
                        std::to_string(newer->map) + " has existed for longer than a lease"};
 }
 
-void HierarchyWatch::on_restart(PrincipalId node) {
+void HierarchyWatch::on_restart(PrincipalId node, std::optional<InstanceId> only) {
   for (auto& [program, hierarchy] : hierarchies_) {
     const auto found = hierarchy.components.find(node);
-    if (found == hierarchy.components.end()) continue;
+    if (found == hierarchy.components.end() || only.value_or(program.second) != program.second)
+      continue;
     found->second.map = 0;
     found->second.outdated.reset();
   }

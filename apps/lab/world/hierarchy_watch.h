@@ -28,7 +28,7 @@ class HierarchyWatch {
   std::optional<Violation> on_notes(PrincipalId node, const std::vector<NodeOutput::Noted>& notes,
                                     Duration now);
   std::optional<Violation> on_durable(PrincipalId node, const NodeOutput& output, Duration now);
-  void on_restart(PrincipalId node);
+  void on_restart(PrincipalId node, std::optional<InstanceId> only = {});
 
   /// Whether every component counts in all folds up to the root, and some were made since.
   bool is_whole() const;

@@ -21,7 +21,9 @@ class Trials {
   /// owned by Trials; and from `until` on they are asked whether they are settled.
   void begin(std::uint32_t times, Duration until, Duration tick);
   void on_alarm(const Alarm& alarm);
-  void on_booted(PrincipalId node) { programs_.on_booted(node); }
+  void on_booted(PrincipalId node, std::optional<InstanceId> only = {}) {
+    programs_.on_booted(node, only);
+  }
   void on_notes(PrincipalId node, const std::vector<NodeOutput::Noted>& notes) {
     programs_.on_notes(node, notes);
   }

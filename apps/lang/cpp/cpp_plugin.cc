@@ -3,9 +3,9 @@
 
 #include <algorithm>
 
-#include "core/text/text.h"
 #include "core/base/codec.h"
 #include "core/base/digest.h"
+#include "core/text/text.h"
 
 namespace parley {
 
@@ -16,7 +16,8 @@ std::string cpp_column(std::string text) {
 }
 
 std::string cpp_version(const SourceText& source) {
-  const SharedBytes digest = written([&](Writer& out) { out.u64(fingerprint(view_of(source.text))); });
+  const SharedBytes digest =
+      written([&](Writer& out) { out.u64(fingerprint(view_of(source.text))); });
   return cpp_literal("source-" + to_hex(digest));
 }
 

@@ -23,7 +23,8 @@ bool are_stored_alike(const std::vector<Slot>& left, const std::vector<Slot>& ri
 /// Names the first earlier declaration that is not in its position, or is not the `same`.
 template <class Declaration, class Same>
 std::string first_change(const std::string& kind, const std::vector<Declaration>& earlier,
-                         const std::vector<Declaration>& present, Same same, bool may_drop = false) {
+                         const std::vector<Declaration>& present, Same same,
+                         bool may_drop = false) {
   for (std::size_t i = 0; i < earlier.size() && !(may_drop && i == present.size()); ++i) {
     if (i < present.size() && present[i].name == earlier[i].name && same(earlier[i], present[i]))
       continue;
@@ -33,7 +34,7 @@ std::string first_change(const std::string& kind, const std::vector<Declaration>
   return {};
 }
 
-std::string change_of_variables(const Role& earlier, const Role& present) {
+std::string change_of_role(const Role& earlier, const Role& present, bool may_drop) {
   for (const Variable& variable : earlier.variables) {
     const auto kept = std::ranges::find(present.variables, variable.name, &Variable::name);
     if (variable.is_volatile || kept == present.variables.end() ||
@@ -42,15 +43,12 @@ std::string change_of_variables(const Role& earlier, const Role& present) {
     return "expected variable '" + variable.name +
            "' to keep its type; use a new name for another type";
   }
-  return {};
-}
-
-std::string change_of_role(const Role& earlier, const Role& present) {
-  if (std::string why = change_of_variables(earlier, present); !why.empty()) return why;
-  return first_change("output", earlier.outputs, present.outputs,
-                      [](const Signature& left, const Signature& right) {
-                        return are_stored_alike(left.parameters, right.parameters);
-                      });
+  return first_change(
+      "output", earlier.outputs, present.outputs,
+      [](const Signature& left, const Signature& right) {
+        return are_stored_alike(left.parameters, right.parameters);
+      },
+      may_drop);
 }
 
 /// Stored statements and their signatures name a record by its position.
@@ -69,6 +67,15 @@ std::string change_of_types(const Program& earlier, const Program& present, bool
                       may_drop);
 }
 
+/// A node remembers by name for which statements a transition has fired.
+const Transition* first_only_in(const Role& role, const Role& other) {
+  const auto found = std::ranges::find_if(role.transitions, [&](const Transition& each) {
+    return each.trigger == TriggerForm::Statements &&
+           std::ranges::count(other.transitions, each.name, &Transition::name) == 0;
+  });
+  return found == role.transitions.end() ? nullptr : &*found;
+}
+
 /// Slots and constants are numbered differently in two programs, so they all count as equal.
 bool have_same_form(const Expr& left, const Expr& right) {
   return left.op == right.op && (left.op != Op::Field || left.index == right.index) &&
@@ -77,7 +84,7 @@ bool have_same_form(const Expr& left, const Expr& right) {
 }
 
 bool is_same_index(const RolePlan& from, const IndexPlan& left, const RolePlan& to,
-                    const IndexPlan& right) {
+                   const IndexPlan& right) {
   const PatternPlan& was = from.patterns[left.pattern];
   const PatternPlan& is = to.patterns[right.pattern];
   return was.pattern->record == is.pattern->record && was.pattern->form == is.pattern->form &&
@@ -99,7 +106,7 @@ std::string Succession::obstacle() const {
   for (const bool is_client : {false, true}) {
     if (!why.empty()) break;
     why = change_of_role(earlier.roles[role_of_backend(earlier, is_client)],
-                         present.roles[role_of_backend(present, is_client)]);
+                         present.roles[role_of_backend(present, is_client)], false);
   }
   return why;
 }
@@ -109,8 +116,31 @@ std::string Succession::obstacle_of_program() const {
     return "expected the same roles, in the same order";
   std::string why = change_of_types(earlier, present, true);
   for (std::size_t i = 0; why.empty() && i < earlier.roles.size(); ++i)
-    why = change_of_variables(earlier.roles[i], present.roles[i]);
+    why = change_of_role(earlier.roles[i], present.roles[i], true);
+  for (std::size_t i = 0; why.empty() && i < earlier.roles.size(); ++i) {
+    const Transition* const removed = first_only_in(earlier.roles[i], present.roles[i]);
+    const Transition* const added = first_only_in(present.roles[i], earlier.roles[i]);
+    if (removed == nullptr || added == nullptr) continue;
+    why = "expected transition '" + removed->name + "' to keep its name, because '" + added->name +
+          "' would fire for the same statements again; remove and add in separate changes";
+  }
   return why;
+}
+
+std::vector<std::string> Succession::dropped() const {
+  std::vector<std::string> names;
+  for (std::size_t i = present.records.size(); i < earlier.records.size(); ++i)
+    names.push_back(earlier.records[i].name);
+  for (std::size_t i = 0; i < earlier.roles.size(); ++i) {
+    for (const Variable& variable : earlier.roles[i].variables) {
+      const auto keeps = [&](const Variable& each) {
+        return each.name == variable.name && !each.is_volatile;
+      };
+      if (!variable.is_volatile && std::ranges::none_of(present.roles[i].variables, keeps))
+        names.push_back(variable.name);
+    }
+  }
+  return names;
 }
 
 Succession::Roles Succession::roles_of_backend(bool is_client) const {

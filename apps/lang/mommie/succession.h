@@ -21,8 +21,10 @@ struct Succession {
 
   /// Why the present backend cannot take over the earlier one's state; empty if it can.
   std::string obstacle() const;
-  /// The same for a [[program]], which may also drop its last records and enumerations.
+  /// The same for a [[program]], which may also drop its last records, enumerations and outputs.
   std::string obstacle_of_program() const;
+  /// The durable variables and the records that the present [[program]] lacks.
+  std::vector<std::string> dropped() const;
 
   // Precondition of the following: there is no obstacle.
 

@@ -288,8 +288,8 @@ class Node::Impl {
         };
     Result<std::unique_ptr<Host>> host = Host::open(std::move(*setup));
     if (!host) return status_of(host.error());
+    if (const auto kept = file_.keep_running_document(); !kept) return status_of(kept.error());
     host_ = std::move(*host);
-    file_.keep_running_document();
     nodes_ = *nodes;
     for (const PrincipalId id : nodes_) {
       ports_.emplace(id,

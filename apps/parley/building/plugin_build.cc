@@ -6,8 +6,8 @@
 #include <iterator>
 #include <sstream>
 
+#include "apps/host/os/child.h"
 #include "apps/host/os/durable_file.h"
-#include "apps/parley/plugins/child.h"
 #include "core/api/toolchain.h"
 #include "core/base/digest.h"
 #include "core/loader/sha256.h"

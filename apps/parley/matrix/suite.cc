@@ -8,11 +8,11 @@
 #include <fstream>
 #include <thread>
 
+#include "apps/host/os/child.h"
 #include "apps/host/startup/exit_codes.h"
 #include "apps/parley/matrix/process_cluster.h"
 #include "apps/parley/matrix/simulated_store.h"
 #include "apps/parley/objects/interruption.h"
-#include "apps/parley/plugins/child.h"
 #include "apps/parley/progress_line.h"
 
 namespace parley::matrix {

@@ -12,10 +12,10 @@
 #include <sstream>
 
 #include "apps/host/keys/system_entropy.h"
+#include "apps/host/os/child.h"
 #include "apps/host/startup/exit_codes.h"
 #include "apps/lab/conformance/conformance.h"
 #include "apps/parley/matrix/suite_report.h"
-#include "apps/parley/plugins/child.h"
 #include "apps/text/json_writer.h"
 #include "core/base/codec.h"
 #include "core/base/digest.h"

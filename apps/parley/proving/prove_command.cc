@@ -7,6 +7,7 @@
 #include <filesystem>
 
 #include "apps/host/deployment/text_file.h"
+#include "apps/host/os/child.h"
 #include "apps/host/os/durable_file.h"
 #include "apps/host/os/replace_file.h"
 #include "apps/host/startup/failure.h"
@@ -14,7 +15,6 @@
 #include "apps/lang/language.h"
 #include "apps/lang/mommie/compile.h"
 #include "apps/parley/language/source_file.h"
-#include "apps/parley/plugins/child.h"
 #include "apps/parley/proving/mutant_proofs.h"
 #include "apps/parley/proving/proof_report.h"
 #include "apps/parley/proving/z3_process.h"

@@ -194,7 +194,9 @@ std::string change_query(const ApplyOptions& options) {
   std::erase_if(user, [](unsigned char each) {
     return std::isalnum(each) == 0 && each != '.' && each != '-' && each != '_';
   });
-  return "?details&user=" + user + (options.earlier_revision ? "&rollback" : "") +
+  return "?details&user=" + user +
+         (options.earlier_revision ? "&rollback=" + std::to_string(*options.earlier_revision)
+                                   : "") +
          (options.base ? "&base=" + std::to_string(*options.base) : "");
 }
 

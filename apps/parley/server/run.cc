@@ -47,6 +47,7 @@ std::optional<int> run_once(const RunOptions& options) {
   RunningDeployment file{options.deployment,
                          {options.directories.begin(), options.directories.end()}};
   file.join_with({.owns_process = true, .forces_founding = options.forces_founding});
+  file.try_plugins_with("/proc/self/exe");
   if (options.follows) file.follow_file();
   const auto opening = file.open(options.nodes);
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
@@ -68,7 +69,7 @@ std::optional<int> run_once(const RunOptions& options) {
   setup->can_restart = true;
   Result<std::unique_ptr<Host>> host = Host::open(std::move(*setup));
   if (!host) return fail(host.error());
-  file.keep_running_document();
+  if (const Status kept = file.keep_running_document(); !kept) return fail(kept.error());
   if (const Status done = (*host)->run(); !done) {
     const int code = fail(done.error());
     return (*host)->found_violation() ? exit_code::check_failed : code;
@@ -88,6 +89,7 @@ int run(const RunOptions& options) {
 }  // namespace
 
 void add_run(CLI::App& app, Action& action) {
+  app.add_subcommand("__trial", "")->group("")->callback([&action] { action = run_plugin_trial; });
   CLI::App* verb = app.add_subcommand("run", "Run the nodes of a deployment");
   verb->footer("Example:\n  parley run configs/register.toml --node r1");
   auto options = std::make_shared<RunOptions>();

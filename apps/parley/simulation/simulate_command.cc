@@ -10,6 +10,7 @@
 #include <iterator>
 #include <variant>
 
+#include "apps/assembly/plugin_uses.h"
 #include "apps/checkers/trace/trace.h"
 #include "apps/host/os/replace_file.h"
 #include "apps/host/startup/failure.h"

@@ -6,8 +6,8 @@
 #include "apps/lang/joined_files.h"
 #include "apps/lang/mommie/front/token.h"
 #include "apps/lang/mommie/succession.h"
-#include "core/loader/sha256.h"
 #include "apps/lang/properties/front/analyze.h"
+#include "core/loader/sha256.h"
 
 namespace parley {
 namespace {
@@ -50,6 +50,11 @@ class RolesDefinition final : public ProgramDefinition {
     return mommie::Succession{other->text_->program(), text_->program()}.obstacle_of_program();
   }
 
+  std::vector<std::string> dropped(const ProgramDefinition& earlier) const override {
+    const auto& other = dynamic_cast<const RolesDefinition&>(earlier);
+    return mommie::Succession{other.text_->program(), text_->program()}.dropped();
+  }
+
   std::optional<ProgramLineage::EarlierRole> translation(const ProgramDefinition& earlier,
                                                          const Config& constants,
                                                          PrincipalId self) const override {
@@ -60,12 +65,12 @@ class RolesDefinition final : public ProgramDefinition {
     for (std::uint32_t role = 0; role < text_->program().roles.size(); ++role) {
       if (all[role].members.contains(self)) roles.emplace_back(role, role);
     }
-    return ProgramLineage::EarlierRole{
-        .carry_variables =
-            [succession, roles](ByteView stored, ByteView initial) {
-              return succession.carry_variables(roles, stored, initial);
-            },
-        .indexes = succession.equal_indexes(roles)};
+    return ProgramLineage::EarlierRole{.carry_variables =
+                                           [succession, roles](ByteView stored, ByteView initial) {
+                                             return succession.carry_variables(roles, stored,
+                                                                               initial);
+                                           },
+                                       .indexes = succession.equal_indexes(roles)};
   }
 
  private:
@@ -92,10 +97,18 @@ class ProtocolsDefinition final : public ProgramDefinition {
     const auto* const other = dynamic_cast<const ProtocolsDefinition*>(&earlier);
     if (other == nullptr) return "expected a .mommie source, as before";
     for (const auto& [name, declaration] : other->durable_) {
-      if (!durable_.contains(name) || durable_.at(name) != declaration)
+      if (durable_.contains(name) && durable_.at(name) != declaration)
         return "expected the [durable] property '" + name + "' to keep its declaration";
     }
     return {};
+  }
+
+  std::vector<std::string> dropped(const ProgramDefinition& earlier) const override {
+    std::vector<std::string> names;
+    for (const auto& each : dynamic_cast<const ProtocolsDefinition&>(earlier).durable_) {
+      if (!durable_.contains(each.first)) names.push_back(each.first);
+    }
+    return names;
   }
 
   std::optional<ProgramLineage::EarlierRole> translation(const ProgramDefinition& /*earlier*/,

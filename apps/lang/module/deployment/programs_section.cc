@@ -5,11 +5,11 @@
 #include <algorithm>
 
 #include "apps/lang/language.h"
+#include "apps/lang/module/deployment/program_definition.h"
 #include "apps/lang/module/deployment/source_reading.h"
 #include "apps/lang/mommie/interpreted_program.h"
 #include "apps/lang/token.h"
 #include "core/base/limits.h"
-#include "apps/lang/module/deployment/program_definition.h"
 
 namespace parley {
 namespace {

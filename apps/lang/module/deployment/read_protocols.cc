@@ -5,12 +5,12 @@
 
 #include "apps/host/deployment/text_file.h"
 #include "apps/lang/language.h"
+#include "apps/lang/module/deployment/program_definition.h"
 #include "apps/lang/module/deployment/source_reading.h"
 #include "apps/lang/properties/compile.h"
 #include "apps/lang/properties/covering.h"
 #include "apps/lang/properties/interpreted_protocols.h"
 #include "apps/lang/token.h"
-#include "apps/lang/module/deployment/program_definition.h"
 
 namespace parley {
 namespace {

@@ -78,10 +78,12 @@ Plugin backend_source_plugin(const mommie::InterpretedProgram& program) {
 void add_ado_plugins(const DeploymentReading& reading, Catalogue& catalogue) {
   for (const AdoObjectUse& use : reading.ado_objects) {
     std::shared_ptr<const RoleObjectFactory> compiled;
+    std::string build;
     if (!use.plugin.empty()) {
       const Plugin* loaded = catalogue.find(PARLEY_KIND_OBJECT, use.plugin);
       compiled = ado::role_factory_of(loaded == nullptr ? nullptr : loaded->factory);
       if (compiled == nullptr) continue;  // make_tables reports the missing type.
+      build = loaded->build;
     }
     auto made = std::make_shared<ado::AdoFactory>(use.definition, std::move(compiled));
     ObjectFactory* factory = made.get();
@@ -91,7 +93,7 @@ void add_ado_plugins(const DeploymentReading& reading, Catalogue& catalogue) {
     plugin->descriptor.api_digest = parley_api_digest_of(PARLEY_KIND_OBJECT);
     plugin->descriptor.guarantees = PARLEY_GUARANTEE_NEEDS_LOG | PARLEY_GUARANTEE_CANONICAL;
     // Objects with equal identities share the first one's factory.
-    catalogue.add({&plugin->descriptor, std::shared_ptr<void>{plugin, factory}});
+    catalogue.add({&plugin->descriptor, std::shared_ptr<void>{plugin, factory}, {}, build});
   }
 }
 

@@ -32,8 +32,8 @@ CppText unexported(const Unit& unit, const SourceText& source, const std::string
   out.line(
       "constexpr PluginDescription description = with_fields(PluginDescription{.kind = "
       "PARLEY_KIND_PROGRAM, .name = " +
-      cpp_literal(name) +
-      ", .version = " + cpp_version(source) + ", .fault_model = PARLEY_FAULT_MODEL_CRASH, .summary = " +
+      cpp_literal(name) + ", .version = " + cpp_version(source) +
+      ", .fault_model = PARLEY_FAULT_MODEL_CRASH, .summary = " +
       cpp_column("Compiled from " + source.name + '.') + "}, parley::agents_program_fields);");
   out.blank();
   out.line("}  // namespace " + space);

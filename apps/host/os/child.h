@@ -5,6 +5,7 @@
 #pragma once
 
 #include <chrono>
+#include <cstdint>
 #include <string>
 #include <utility>
 #include <vector>
@@ -22,7 +23,10 @@ struct ChildRequest {
   std::string program;  ///< A path, or a name to be found in PATH.
   std::vector<std::string> arguments{};
   std::chrono::seconds time_limit{120};
-  bool with_errors = false;  ///< Its stderr is part of the output.
+  bool with_errors = false;        ///< Its stderr is part of the output.
+  std::uint64_t memory_limit = 0;  ///< Of its resident bytes. 0: none.
+  /// If set, the child reads this descriptor as its stdin, and inherits no other but the output.
+  int input = -1;
 };
 
 ChildReport run_child(const ChildRequest& request);

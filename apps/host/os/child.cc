@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/parley/plugins/child.h"
+#include "apps/host/os/child.h"
 
 #include <fcntl.h>
 #include <poll.h>
@@ -10,6 +10,7 @@
 #include <cerrno>
 #include <csignal>
 #include <cstring>
+#include <fstream>
 
 extern char** environ;
 
@@ -35,6 +36,10 @@ pid_t spawn(const ChildRequest& request, int output, std::string& failure) {
   ::posix_spawn_file_actions_init(&actions);
   ::posix_spawn_file_actions_adddup2(&actions, output, STDOUT_FILENO);
   if (request.with_errors) ::posix_spawn_file_actions_adddup2(&actions, output, STDERR_FILENO);
+  if (request.input >= 0) {
+    ::posix_spawn_file_actions_adddup2(&actions, request.input, STDIN_FILENO);
+    ::posix_spawn_file_actions_addclosefrom_np(&actions, STDERR_FILENO + 1);
+  }
   posix_spawnattr_t attributes;
   ::posix_spawnattr_init(&attributes);
   // A process group of its own, with whatever it starts; posix_spawnattr_setpgroup's default.
@@ -49,14 +54,33 @@ pid_t spawn(const ChildRequest& request, int output, std::string& failure) {
   return 0;
 }
 
-/// Reads until the end of the output or of the time. False when time ran out.
-bool read_all(int input, std::chrono::seconds time_limit, std::string& output) {
+std::uint64_t resident_bytes(pid_t child) {
+  std::uint64_t mapped = 0;
+  std::uint64_t pages = 0;
+  std::ifstream{"/proc/" + std::to_string(child) + "/statm"} >> mapped >> pages;
+  return pages * static_cast<std::uint64_t>(::sysconf(_SC_PAGESIZE));
+}
+
+/// Reads until the end of the output. False if the child has exceeded a limit before.
+bool read_all(int input, pid_t child, const ChildRequest& request, ChildReport& report) {
+  constexpr std::chrono::milliseconds memory_poll_interval{10};
+  std::string& output = report.output;
   using Clock = std::chrono::steady_clock;
-  const auto deadline = Clock::now() + time_limit;
+  const auto deadline = Clock::now() + request.time_limit;
   char chunk[4096];
   for (;;) {
-    const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - Clock::now());
-    if (left.count() <= 0) return false;
+    auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - Clock::now());
+    if (left.count() <= 0) {
+      report.failure = "ran for more than " + std::to_string(request.time_limit.count()) + " s";
+      return false;
+    }
+    if (request.memory_limit > 0) {
+      left = std::min(left, memory_poll_interval);
+      if (resident_bytes(child) > request.memory_limit) {
+        report.failure = "used more than " + std::to_string(request.memory_limit >> 20) + " MiB";
+        return false;
+      }
+    }
     pollfd waiting{.fd = input, .events = POLLIN, .revents = 0};
     const int ready = ::poll(&waiting, 1, static_cast<int>(left.count()));
     if (ready < 0 && errno != EINTR) return true;
@@ -100,11 +124,7 @@ ChildReport run_child(const ChildRequest& request) {
   const pid_t child = spawn(request, ends[1], report.failure);
   ::close(ends[1]);
   if (child != 0) {
-    const bool in_time = read_all(ends[0], request.time_limit, report.output);
-    if (!in_time) {
-      report.failure = "ran for more than " + std::to_string(request.time_limit.count()) + " s";
-    }
-    finish(child, in_time, report);
+    finish(child, read_all(ends[0], child, request, report), report);
   }
   ::close(ends[0]);
   return report;

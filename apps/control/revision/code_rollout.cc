@@ -1,0 +1,207 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/control/revision/code_rollout.h"
+
+#include <algorithm>
+#include <set>
+
+#include "apps/assembly/plugin_uses.h"
+#include "apps/control/revision/differences.h"
+
+namespace parley::revision {
+namespace {
+
+template <class Value>
+bool add_once(std::vector<Value>& values, const Value& value) {
+  if (std::ranges::count(values, value) > 0) return false;
+  values.push_back(value);
+  return true;
+}
+
+/// The plugins from which the program's machine and component are made.
+std::vector<std::pair<parley_kind, std::string>> plugins_of_program(const ProgramEntry& program,
+                                                                    const Deployment& deployment) {
+  std::vector<std::pair<parley_kind, std::string>> plugins{
+      {PARLEY_KIND_PROGRAM, program.program.name}};
+  if (!program.component.name.empty())
+    plugins.emplace_back(PARLEY_KIND_COMPONENT, program.component.name);
+  for (const TopologyEntry& each : deployment.topologies) {
+    if (each.name == program.topology)
+      plugins.emplace_back(PARLEY_KIND_TOPOLOGY, each.topology.name);
+  }
+  return plugins;
+}
+
+void use_earlier_program(const ProgramEntry& was, const Deployment& deployment, ProgramEntry& now) {
+  const auto has_target = [&](const FeedEntry& feed) {
+    return std::ranges::count(deployment.programs, feed.program, &ProgramEntry::name) > 0;
+  };
+  now.program = was.program;
+  now.component = was.component;
+  now.definition = was.definition;
+  now.document = was.document;
+  now.layout = was.layout;
+  now.feeds.clear();
+  std::ranges::copy_if(was.feeds, std::back_inserter(now.feeds), has_target);
+}
+
+}  // namespace
+
+void RolloutPlanner::add_object(InstanceId instance, std::string text) {
+  add_once(rollout_.instances, instance);
+  changes_.push_back(std::move(text));
+}
+
+void RolloutPlanner::add_program(const ProgramEntry& was, const ProgramEntry& now) {
+  add_once(rollout_.instances, was.instance);
+  for (const auto& [kind, name] : plugins_of_program(was, running_.deployment)) {
+    // A node that is behind needs the earlier plugin also if the program has changed to another.
+    const Plugin* const next = wanted_.catalogue->find(kind, name);
+    if (kind == PARLEY_KIND_PROGRAM || next == nullptr ||
+        next->build != build_in(*running_.catalogue, kind, name))
+      add_once(rollout_.plugins, plugin_key(kind, name));
+  }
+  changes_.push_back("program " + now.name);
+}
+
+void RolloutPlanner::add_plugin(parley_kind kind, const std::string& name) {
+  const Plugin* const was = running_.catalogue->find(kind, name);
+  const Plugin& now = *wanted_.catalogue->find(kind, name);
+  if (was == nullptr || was->build == now.build) return;
+  add_once(rollout_.plugins, plugin_key(kind, name));
+  add_once(changes_, plugin_key(kind, name) + ' ' + describe_upgrade(*was, now));
+}
+
+void RolloutPlanner::add_shared_plugins() {
+  for (const UsedPlugin& each : used_plugins(wanted_.deployment)) {
+    if (each.kind == PARLEY_KIND_AUTHENTICATOR || each.kind == PARLEY_KIND_STORE)
+      add_plugin(each.kind, each.use->name);
+  }
+  for (const DisseminationRule& rule : wanted_.deployment.dissemination) {
+    for (const DisseminationStage& stage : rule.stages)
+      add_plugin(kind_of(stage), stage.disseminator.name);
+  }
+}
+
+std::string RolloutPlanner::conflict_of(const ProgramEntry& started) const {
+  for (const auto& [kind, name] : plugins_of_program(started, wanted_.deployment)) {
+    if (std::ranges::count(rollout_.plugins, plugin_key(kind, name)) == 0) continue;
+    return "program " + started.name + " would start with " + plugin_key(kind, name) +
+           ", which is being upgraded; start it in a change of its own";
+  }
+  return {};
+}
+
+void RolloutPlanner::add_steps(Revision& next) const {
+  std::string what;
+  for (const std::string& each : changes_) what.append(what.empty() ? " (" : "; ").append(each);
+  CodeRollout rollout = rollout_;
+  const PrincipalSet leaving = wanted_.deployment.removed();
+  std::vector<PrincipalId> nodes = current_.nodes_in(NodeStage::Joined).members();
+  // A fixed replica would give the fatal entry to one that still runs the faulty code.
+  std::ranges::stable_partition(nodes, [&](PrincipalId node) {
+    return !survey_.local.contains(node) || survey_.local.at(node).suspended.empty();
+  });
+  for (const PrincipalId node : nodes) {
+    if (!changes_.empty()) rollout.behind.emplace(node, current_.documents.size() - 1);
+    // A node that is down adopts the code by itself when it returns.
+    if (next.excused.contains(node)) rollout.behind.erase(node);
+    if (!rollout.behind.contains(node) || leaving.contains(node)) continue;
+    next.steps.push_back(
+        {.kind = StepKind::Upgrade,
+         .text = "upgrade " + next.names_of({node}) + what + (what.empty() ? "" : ")"),
+         .nodes = {node}});
+  }
+  if (!rollout.behind.empty()) next.rollout = std::move(rollout);
+}
+
+/// Nodes may run different files under a pin that has only a version, or is of another platform.
+/// Such a pin stays until the plugin is upgraded, or until all nodes are seen to agree.
+PluginPins RolloutPlanner::pins() const {
+  const PluginPins& stored = current_.documents.back().plugins;
+  PluginPins pins{{all_pinned, ""}};
+  for (const auto& entry : wanted_.plugins) {
+    const auto has_it = [&](const PluginPins& builds) {
+      return builds.contains(entry.first) && builds.at(entry.first) == entry.second;
+    };
+    const auto runs_it = [&](PrincipalId node) {
+      return survey_.local.contains(node) && has_it(survey_.local.at(node).plugins);
+    };
+    const auto& [key, pin] = entry;
+    const bool is_exact =
+        !has_it(running_.plugins) ||
+        std::ranges::all_of(current_.nodes_in(NodeStage::Joined).members(), runs_it);
+    pins[key] = is_exact               ? pin
+                : stored.contains(key) ? stored.at(key)
+                                       : PluginPin::parse(pin).version;
+  }
+  return pins;
+}
+
+/// Until the first apply, each node runs the files of its own host.
+std::vector<std::string> RolloutPlanner::warnings() const {
+  std::vector<std::string> lines;
+  if (current_.number > 0) return lines;
+  for (const ProgramEntry& program : running_.deployment.programs) {
+    std::set<std::uint64_t> codes;
+    for (const auto& [node, facts] : survey_.local) {
+      if (facts.program_codes.contains(program.instance))
+        codes.insert(facts.program_codes.at(program.instance));
+    }
+    if (codes.size() > 1)
+      lines.push_back("the nodes run different code for program " + program.name +
+                      "; all of them take this host's source");
+  }
+  for (const auto& entry : running_.plugins) {
+    const auto differs = [&](const auto& node) {
+      const PluginPins& builds = node.second.plugins;
+      return builds.contains(entry.first) && builds.at(entry.first) != entry.second;
+    };
+    if (std::ranges::any_of(survey_.local, differs))
+      lines.push_back("the nodes run different builds of " + entry.first);
+  }
+  return lines;
+}
+
+std::vector<std::string> RolloutPlanner::edits() const {
+  std::vector<std::string> lines;
+  PluginPins all = running_.plugins;
+  all.insert(wanted_.plugins.begin(), wanted_.plugins.end());
+  for (const auto& entry : all) {
+    const auto shown = [&](const PluginPins& pins) {
+      const auto found = pins.find(entry.first);
+      return found == pins.end() ? "(none)" : PluginPin::parse(found->second).describe();
+    };
+    if (shown(running_.plugins) != shown(wanted_.plugins))
+      lines.push_back("plugin " + entry.first + ": " + shown(running_.plugins) + " -> " +
+                      shown(wanted_.plugins));
+  }
+  return lines;
+}
+
+std::shared_ptr<const Catalogue> use_earlier_code(const Revision& revision, const Contents& earlier,
+                                                  Deployment& deployment, const Catalogue& latest) {
+  const CodeRollout& rollout = *revision.rollout;
+  const auto catalogue = std::make_shared<Catalogue>();
+  for (const UsedPlugin& each : used_plugins(earlier.deployment)) {
+    if (std::ranges::count(rollout.plugins, plugin_key(each.kind, each.use->name)) == 0) continue;
+    catalogue->add(*earlier.catalogue->find(each.kind, each.use->name));
+    // Two builds may declare different settings.
+    if (each.kind == PARLEY_KIND_DISSEMINATOR || each.kind == PARLEY_KIND_TOPOLOGY)
+      deployment.dissemination = earlier.deployment.dissemination;
+  }
+  add_plugins(*catalogue, latest);
+  add_plugins(*catalogue, *earlier.catalogue);
+  for (ProgramEntry& program : deployment.programs) {
+    const ProgramEntry* const was = earlier.deployment.program(program.instance);
+    if (was != nullptr && std::ranges::count(rollout.instances, program.instance) > 0)
+      use_earlier_program(*was, deployment, program);
+  }
+  for (ObjectEntry& object : deployment.objects) {
+    if (earlier.deployment.object(object.object_id()) != nullptr &&
+        std::ranges::count(rollout.instances, object.instance) > 0)
+      object.plugins = earlier.catalogue;
+  }
+  return catalogue;
+}
+
+}  // namespace parley::revision

@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Connects KeptPlugins to the plugin files of this machine.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <string>
+
+#include "apps/control/code/kept_plugins.h"
+#include "core/loader/loader.h"
+
+namespace parley {
+
+KeptPlugins::Installed installed_plugins(const PluginScan& scan);
+
+/// Those of the builds that no built-in plugin could replace.
+revision::PluginPins without_overrides(revision::PluginPins builds);
+
+/// The pins to read a file with, given what is installed.
+using PinChoice = std::function<revision::PluginPins(const KeptPlugins::Installed& installed)>;
+
+/// For OpenOptions::choose_builds.
+std::function<std::map<std::string, std::string>(PluginScan&)> pinned_builds(KeptPlugins kept,
+                                                                             PinChoice choose);
+
+/// Changes whenever a plugin file in these folders does. It reads no file.
+std::string stamp_of_plugins(const std::vector<std::filesystem::path>& directories);
+
+}  // namespace parley
