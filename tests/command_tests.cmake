@@ -68,6 +68,11 @@ parley_add_command_test(templates_out_of_tree_plugins templates 900
           store:log program:parley object:object component:own_component
   NEEDS ${installed})
 
+parley_add_command_test(templates_plugin_upgrades templates 900
+  COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/plugin_upgrades.py
+          ${CMAKE_BINARY_DIR}
+  NEEDS ${installed} parley_language_module)
+
 parley_add_command_test(e2e_c_plugins e2e 600
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/plugins/c_plugins.sh ${PROJECT_SOURCE_DIR}
           ${CMAKE_BINARY_DIR}
@@ -90,6 +95,10 @@ parley_add_command_test(templates_source_compatibility templates 300
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/source_compatibility.sh ${CMAKE_BINARY_DIR}
           ${CMAKE_CXX_COMPILER} ${CMAKE_CURRENT_SOURCE_DIR}/fixtures/release_0_1_0
   NEEDS ${installed})
+
+parley_add_command_test(sim_plugin_upgrades sim 900
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/sim/node/all_kinds.sh ${CMAKE_BINARY_DIR}
+  NEEDS parley parley_language_module every_plugin object_table)
 
 parley_add_command_test(sim_byzantine_mistakes sim 900
   COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/sim/byzantine/mistakes.py

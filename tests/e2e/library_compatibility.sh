@@ -16,7 +16,8 @@ reports_version() {
   prints "parley $version" prefix/bin/parley version
   prefix/bin/parley version --json | jq -e '.commit | test("^([0-9a-f]{40,}(-dirty)?|unknown)$")'
   prefix/bin/parley plugins list --json |
-    jq -e --arg version "$version" '[.. | objects | .version // empty] | unique == [$version]'
+    jq -e --arg version "$version" \
+      '[.. | objects | .version // empty | select(startswith("source-") | not)] | unique == [$version]'
 }
 
 find_parley() {
@@ -54,7 +55,7 @@ runs_old_programs() {
 
 tar -xf "${source_dir:?}/tests/fixtures/libraries_0_2_0/libraries.tar.xz"
 step "install" cmake --install "${build:?}" --prefix "$work/prefix"
-step "the command and every plugin report $version" reports_version
+step "the command and every hand-written plugin report $version" reports_version
 step "find_package accepts earlier versions and refuses a later one" finds_versions
 step "parley::client keeps its soname and its symbols" keeps_symbols client
 step "parley::node keeps its soname and its symbols" keeps_symbols node

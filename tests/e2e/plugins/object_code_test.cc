@@ -92,18 +92,27 @@ TEST_F(ObjectCodeTest, OnlyCompatibleCodeReplaysALog) {
   ASSERT_THAT(result("r1", "tick"), HasSubstr("total 1."));
   stop("r1");
   std::ofstream{folder() / "var/r1/objects.code"} << "damaged";
+  int total = 1;
+  const auto tick = [&] {
+    start_all();
+    EXPECT_THAT(result("r1", "tick"), HasSubstr("total " + std::to_string(++total) + '.'));
+    stop("r1");
+  };
+  // The node starts with the code that it has kept.
   for (const auto& [macros, settings] : {std::pair{"", "step = 2"},
                                          {"-DVERSION=2", "step = 1"},
                                          {"-DVERSION=2 -DCOMPATIBLE", "step = 2"},
                                          {"", "label = 'hidden'"}}) {
     install(macros, settings);
-    expect_refused("r1", "its log was written by meter 1.0.0");
-    EXPECT_THAT(log_of("r1"), Not(HasSubstr("hidden")));
+    tick();
   }
   EXPECT_THAT(run_parley("config check --node r1 " + file()).output, HasSubstr("objects freeze"));
+  EXPECT_THAT(log_of("r1"), Not(HasSubstr("hidden")));
+  install("-DVERSION=2");
+  std::filesystem::remove_all(folder() / "var/r1/plugins.kept");
+  expect_refused("r1", "its log was written by meter 1.0.0");
   install("-DVERSION=2 -DCOMPATIBLE", "label = 'other'");
-  start_all();
-  EXPECT_THAT(result("r1", "tick"), HasSubstr("total 2."));
+  tick();
 }
 
 TEST_F(ObjectCodeTest, APeerWithOtherCodeStaysOutOfThatObjectUntilItIsCorrected) {
@@ -147,7 +156,9 @@ TEST_F(ObjectCodeTest, NewCodeTakesOverAFrozenObjectNodeByNode) {
   }
   stop("r1");
   install("");
-  expect_refused("r1", "its log was written by meter 2.0.0");
+  start("r1");
+  ASSERT_TRUE(is_ready("r1"));
+  EXPECT_THAT(result("r1", "tick"), HasSubstr("total 21."));
 }
 
 TEST_F(ObjectCodeTest, AMemberThatIsReplacedDuringAFreezeDoesNotStayFrozen) {
@@ -226,7 +237,7 @@ TEST_F(ObjectCodeTest, ARejectedSnapshotIsAnErrorAndLosesNothing) {
   EXPECT_TRUE(shows("r1", "/readyz", "rejected the stored snapshot"));
   expect_store_is_served("r1");
   stop("r1");
-  install("-DVERSION=2");
+  install("-DVERSION=3");
   start_all();
   EXPECT_THAT(result("r1", "tick"), HasSubstr("total 2."));
 }
@@ -264,7 +275,7 @@ TEST_P(PluginFaultTest, SuspendsOnlyItsObjectUntilABuildIsFixed) {
   EXPECT_EQ(http(metrics_.at("r1"), "GET", "/objects/meter/state").status, 503);
   expect_store_is_served("r1");
   stop("r1");
-  install("-DFIXED");
+  install("-DFIXED -DVERSION=2 -DCOMPATIBLE");
   start_all();
   EXPECT_THAT(result("r1", "tick"), HasSubstr("total 2."));
 }

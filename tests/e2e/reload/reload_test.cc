@@ -93,7 +93,7 @@ TEST_F(ReloadTest, MovingToAnotherStoreIsNoLossOfDataAndLeavesNoMetrics) {
   }
 }
 
-TEST_F(ReloadTest, ADroppedCAuthenticatorIsPutToUseButCannotBeReplaced) {
+TEST_F(ReloadTest, ADroppedCAuthenticatorIsPutToUseAndARebuiltOneAwaitsAnApply) {
   const auto build = [&](const std::string& options) {
     return run_shell("cd " + directory_.string() + " && cc " + options +
                      " -shared -fPIC -o plugins/own_mac.so own_mac/own_mac.c");
@@ -111,8 +111,8 @@ TEST_F(ReloadTest, ADroppedCAuthenticatorIsPutToUseButCannotBeReplaced) {
 
   ASSERT_EQ(build("-O0").status, 0);
   const Finished replaced = reload();
-  EXPECT_EQ(replaced.status, 78);
-  EXPECT_THAT(replaced.output, HasSubstr("replacing a loaded plugin needs a restart"));
+  EXPECT_EQ(replaced.status, 0) << replaced.output;
+  EXPECT_TRUE(shows("r1", R"(parley_condition{condition="plugin_not_applied")"));
   EXPECT_TRUE(load.progresses());
   expect_nothing_lost(load);
 }

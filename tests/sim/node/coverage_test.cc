@@ -18,13 +18,14 @@ constexpr auto rare_notes = std::to_array<std::string_view>({
     // Simulated nodes have no certificates, one release, no file hashes and no `objects freeze`.
     "condition_certificate_expired", "condition_certificate_expiring", "condition_versions_differ",
     "condition_files_differ", "condition_frozen",
-    "condition_clients_refused",  // Simulated ports have no connections to count.
+    "condition_clients_refused",    // Simulated ports have no connections to count.
     "condition_store_waiting",      // A modelled store never waits for room.
     "condition_outside_hierarchy",  // These deployments have no hierarchy.
     "condition_quota_full",
-    "condition_quota_near",          // Only Redis clients that are alone fill a store.
-    "condition_data_lost",           // The node exits within milliseconds.
-    "condition_backup_late",         // No fault lasts for so long.
+    "condition_quota_near",   // Only Redis clients that are alone fill a store.
+    "condition_data_lost",    // The node exits within milliseconds.
+    "condition_backup_late",  // No fault lasts for so long.
+    "node_program_upgraded", "node_program_upgraded_at_start",  // all_kinds.sh reaches them.
     "node_copy_evicted",             // It needs two large copies and too little memory for both.
     "node_join_waits_for_revision",  // A peer must fail between its hint and its revision.
 });

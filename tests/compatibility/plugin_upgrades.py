@@ -1,0 +1,341 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Changes the code of plugins and programs on real nodes (docs/plugins/changing.md).
+
+Usage: plugin_upgrades.py BUILD [ARGUMENTS OF UNITTEST]
+"""
+
+import contextlib
+import itertools
+import json
+import re
+import shutil
+import socket
+import subprocess
+from collections.abc import Callable
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import dataclass
+from pathlib import Path
+
+from hosts import BUILD, ROOT, Hosts, HostsTest, run_tests, table
+from servers import HOST, ask, wait_until
+
+NODES = [0, 1, 2]
+COUNTER = """PROGRAM Counter;
+CONSTANT Set<Principal> N;
+CONSTANT Nat Step;
+ROLE Node : N {
+  VAR Nat total = 0;
+  INPUT push();
+  OUTPUT has(Nat total);
+  TRANSITION Count WHEN INPUT push() @@{ total <- total + Step; OUTPUT has(total); @@}
+}
+"""
+CALLER = """PROGRAM Caller;
+CONSTANT Set<Principal> N;
+ROLE Node : N {
+  FUNCTION Nat count() EXTERNAL;
+  INPUT push();
+  OUTPUT has(Nat calls);
+  TRANSITION Count WHEN INPUT push() @@{ OUTPUT has(count()); @@}
+}
+"""
+
+
+def run(*words: object) -> None:
+    done = subprocess.run([str(each) for each in words], capture_output=True, text=True)
+    assert done.returncode == 0, (words, done.stdout, done.stderr)
+
+
+def submit(hosts: Hosts, program: str, text: str, expected: str, watcher: int = 0) -> None:
+    """Gives r0 an input, and waits for an output at the watcher."""
+    hosts.parley(0, "submit", "--node", "r0", "--program", program, text)
+    words = [str(BUILD / "bin/parley"), "watch", "kv.toml", "--all", "-p", program]
+    words = ["timeout", "20", *words, "--node", f"r{watcher}"]
+    lines = []
+    with subprocess.Popen(words, cwd=hosts.home(watcher), stdout=subprocess.PIPE) as watch:
+        for line in watch.stdout or []:
+            lines.append(line.decode())
+            if expected in lines[-1]:
+                return watch.terminate()
+    raise AssertionError(f"expected {expected}, found {lines}")
+
+
+def add_one(name: str) -> Callable[[Hosts, int], None]:
+    def check(hosts: Hosts, count: int) -> None:
+        hosts.expect(1, f"PARLEY.CALL {name} read", f"total {count - 1}.")
+        assert ask(hosts.ports[1], f"PARLEY.CALL {name} tick") == f"total {count}."
+
+    return check
+
+
+def check_object(hosts: Hosts, count: int) -> None:
+    hosts.expect(1, "PARLEY.CALL of_object get", str(count - 1))
+    assert ask(hosts.ports[1], "PARLEY.CALL of_object add 1") == str(count)
+
+
+def check_messages(hosts: Hosts, count: int) -> None:
+    for index in NODES:
+        hosts.expect(index, f"SET seen {count}", "OK")
+
+
+def check_program(hosts: Hosts, count: int) -> None:
+    submit(hosts, "of_program", f'greet("{count}")', f'heard("{count}")', 1)
+
+
+def check_component(hosts: Hosts, count: int) -> None:
+    submit(hosts, "of_component", "push()", f"has({count})")
+
+
+def check_topology(hosts: Hosts, count: int) -> None:
+    submit(hosts, "of_topology", f"Publish({count})", f"{count}}})", 1)
+
+
+@dataclass(frozen=True)
+class Kind:
+    name: str
+    language: str
+    tables: str
+    check: Callable[[Hosts, int], None]  # Uses the plugin once more, and expects the count.
+
+
+KINDS = [
+    Kind("object", "c", table("of_object", "'my_object'"), check_object),
+    Kind("backend", "c++", table("of_backend", "'meter'", "'my_backend'"), add_one("of_backend")),
+    Kind("store", "c++", table("of_store", "'meter'", store="my_store"), add_one("of_store")),
+    Kind("authenticator", "c", "", check_messages),
+    Kind(
+        "disseminator",
+        "c",
+        "[[dissemination]]\nfrom = 'replicas'\n"
+        "stages = [{ use = 'my_disseminator', escalate_after = '20ms' }]\n",
+        check_messages,
+    ),
+    Kind(
+        "program",
+        "c++",
+        "[[program]]\nname = 'of_program'\nuse = 'my_program'\nconstants.members = 'replicas'\n"
+        "store = 'journal'\n",
+        check_program,
+    ),
+    Kind(
+        "component",
+        "c++",
+        "[[program]]\nname = 'of_component'\nsource = 'caller.mommie'\nconstants.N = 'replicas'\n"
+        "component = 'my_component'\nstore = 'journal'\n",
+        check_component,
+    ),
+    Kind(
+        "topology",
+        "c++",
+        "[[topology]]\nname = 'tree'\nuse = 'my_topology'\nfanout = 3\nperiod = '50ms'\n"
+        "[oracle]\nmembers = 'replicas'\nstore = 'journal'\n"
+        "[[program]]\nname = 'of_topology'\nsource = 'gossip_set.pf'\ntopology = 'tree'\n",
+        check_topology,
+    ),
+]
+
+
+class Template:
+    """A plugin from `parley plugins new`. Its factory first runs a statement of each build."""
+
+    def __init__(self, kind: Kind, hosts: Hosts, prefix: Path) -> None:
+        self.name, self.hosts, self.is_c = f"my_{kind.name}", hosts, kind.language == "c"
+        self.folder = hosts.folder / self.name
+        options = ["--kind", kind.name, "--language", kind.language, "--directory", self.folder]
+        run(prefix / "bin/parley", "plugins", "new", self.name, *options)
+        self.source = self.folder / (self.name + (".c" if self.is_c else ".cc"))
+        factory = r"((?:Factory::(?:create|open)|void\* create)\([^{]*\{)"
+        text, found = re.subn(factory, r"\1 on_create();", self.source.read_text())
+        assert found == 1
+        self.source.write_text("void on_create(void);\n" + text)
+        self.hook = self.source.with_stem("hook")
+        self.hook.touch()
+        if not self.is_c:
+            with open(self.folder / "CMakeLists.txt", "a") as lists:
+                lists.write(f"target_sources({kind.name}_{self.name} PRIVATE hook.cc)\n")
+            options = [f"-DCMAKE_PREFIX_PATH={prefix}", "-DCMAKE_BUILD_TYPE=None", "-GNinja"]
+            run("cmake", "-S", self.folder, "-B", self.folder / "build", *options)
+
+    def install(self, statement: str) -> None:
+        includes = "#include <stdio.h>\n#include <stdlib.h>\n"
+        self.hook.write_text(f"{includes}void on_create(void) {{ {statement}; }}\n")
+        built = self.folder / "build" / f"{self.name}.so"
+        built.parent.mkdir(exist_ok=True)
+        if self.is_c:
+            run("cc", "-shared", "-fPIC", "-o", built, self.source, self.hook)
+        else:
+            run("cmake", "--build", built.parent)
+        for index in NODES:
+            shutil.copy(built, self.hosts.home(index) / "plugins")
+
+    def install_edition(self, edition: int) -> None:
+        self.install(f'fputs("{self.name} has edition {edition}\\n", stderr)')
+
+    def editions(self, index: int, since: int = 0) -> set[str]:
+        """Those that the node itself has run, after so many characters of its log."""
+        return set(re.findall(rf"{self.name} has edition (\d)", self.hosts.log(index)[since:]))
+
+
+class UpgradeTest(HostsTest):
+    def add_kind(self, kind: Kind) -> int:
+        """Returns the revision."""
+        hosts = self.hosts
+        hosts.tables += kind.tables
+        hosts.served += [f"of_{kind.name}"] if "[[object]]" in kind.tables else []
+        if kind.name == "authenticator":
+            hosts.mechanisms.append("my_authenticator")
+            hosts.write()
+            hosts.parley(0, "keys gen")
+            hosts.apply(0)
+            hosts.mechanisms.reverse()
+        hosts.write()
+        return int(json.loads(hosts.apply(0, "--json"))["revision"])
+
+    def test_each_kind_is_added_upgraded_and_rolled_back_under_a_writer(self) -> None:
+        hosts = self.hosts
+        prefix = hosts.folder / "prefix"
+        run("cmake", "--install", BUILD, "--prefix", prefix)
+        hosts.install_meter(NODES)
+        for home in map(hosts.home, NODES):
+            (home / "caller.mommie").write_text(CALLER)
+            shutil.copy(ROOT / "apps/examples/gossip_set/gossip_set.pf", home)
+        hosts.begin()
+        for kind in KINDS:
+            print(kind.name, flush=True)
+            plugin, counts = Template(kind, hosts, prefix), itertools.count(1)
+            with hosts.writer(0):
+                plugin.install_edition(1)
+                first = self.add_kind(kind)
+                kind.check(hosts, next(counts))
+
+                plugin.install_edition(2)
+                self.assertIn(f"plugin {kind.name} {plugin.name}: ", hosts.apply(0))
+                kind.check(hosts, next(counts))
+                self.assertEqual([plugin.editions(each) for each in NODES], [{"1", "2"}] * 3)
+
+                plugin.install("abort()")
+                self.assertRegex(hosts.apply(0, status=78), f"{plugin.name} .* SIGABRT")
+                kind.check(hosts, next(counts))
+
+                hosts.apply(0, "--revision", str(first))
+                kind.check(hosts, next(counts))
+
+                logged = len(hosts.log(2))
+                hosts.restart(2)
+                hosts.expect(2, "GET first", "1")
+                kind.check(hosts, next(counts))
+                self.assertEqual(plugin.editions(2, logged), {"1"})
+                plugin.install_edition(1)
+            self.assertEqual(hosts.exits(), "")
+
+    def write_counter(self, step: int, text: str = COUNTER) -> None:
+        hosts = self.hosts
+        hosts.tables = (
+            "[[program]]\nname = 'counter'\nsource = 'counter.mommie'\nstore = 'journal'\n"
+            f"constants = {{ N = 'replicas', Step = {step} }}\n"
+        )
+        hosts.write()
+        for index in NODES:
+            (hosts.home(index) / "counter.mommie").write_text(text)
+
+    def push(self, total: int) -> None:
+        self.hosts.expect(0, "GET first", "1")
+        submit(self.hosts, "counter", "push()", f"has({total})")
+
+    def test_a_program_keeps_its_state_across_an_edit_and_restarts(self) -> None:
+        hosts = self.hosts
+        self.write_counter(100)
+        hosts.begin()
+        self.push(100)
+        self.push(200)
+        self.write_counter(10)
+        hosts.restart(*NODES)
+        self.push(210)
+        self.write_counter(1, COUNTER.replace("  VAR", "  VAR Bool is_new = TRUE;\n  VAR"))
+        self.assertIn("upgrade r2 (program counter)", hosts.apply(0))
+        self.push(211)
+        self.write_counter(1)
+        self.assertIn("program counter no longer stores is_new", hosts.parley(0, "plan"))
+        self.write_counter(1, COUNTER.replace("Nat total", "Int total"))
+        self.assertIn("to keep its type", hosts.apply(0, status=78))
+        hosts.restart(*NODES)
+        self.push(212)
+
+    def test_a_transition_that_has_fired_for_statements_cannot_be_renamed(self) -> None:
+        source = COUNTER.replace("ROLE", "RECORD Ping { Nat number; }\nROLE").replace(
+            "  TRANSITION",
+            "  TRANSITION Got WHEN [r: N == 1, ME, NOONE] Ping @@{ total <- total + 1; @@}\n"
+            "  TRANSITION",
+        )
+        self.write_counter(1, source)
+        self.hosts.begin()
+        self.write_counter(1, source.replace("Got", "Received"))
+        self.assertIn("'Got' to keep its name", self.hosts.parley(0, "plan", status=78))
+
+    def test_a_recorded_directory_of_format_13_keeps_the_state_of_its_program(self) -> None:
+        hosts = self.hosts
+        shutil.unpack_archive(ROOT / "tests/fixtures/format_13/counter.tar.xz", hosts.folder)
+        hosts.members = [0, 1]
+        self.write_counter(10)
+        hosts.start(0, 1)
+        self.push(120)
+
+    def test_a_build_with_the_same_version_replays_no_acknowledged_call(self) -> None:
+        hosts = self.hosts
+        hosts.tables, hosts.served = table("meter", "'meter'"), ["meter"]
+        hosts.install_meter(NODES)
+        hosts.begin()
+        add_one("meter")(hosts, 1)
+        totals = [1]
+        with ThreadPoolExecutor() as pool:
+            for before, after in [(1, 1000), (1000, 1), (1, 1000)]:
+                hosts.install_meter(NODES, f"-DFACTOR={after}")
+                applying, first = pool.submit(hosts.apply, 0), len(totals) - 1
+                while not applying.done():
+                    totals.append(int(str(ask(hosts.ports[1], "PARLEY.CALL meter tick"))[6:-1]))
+                applying.result()
+                steps = [b - a for a, b in itertools.pairwise(totals[first:])]
+                self.assertEqual([step for step, _ in itertools.groupby(steps)], [before, after])
+
+    def test_a_rebuilt_file_waits_for_an_apply(self) -> None:
+        hosts = self.hosts
+        hosts.tables, hosts.served = table("meter", "'meter'"), ["meter"]
+        hosts.install_meter(NODES)
+        hosts.begin()
+        add_one("meter")(hosts, 1)
+        hosts.install_meter(NODES, "-DFORMAT=2")
+        hosts.restart(*NODES)
+        add_one("meter")(hosts, 2)
+        wait_until("the warning", lambda: "condition plugin_not_applied" in hosts.log(0))
+        self.assertIn("rejects a snapshot of the running", hosts.parley(0, "plan", status=78))
+        for index in NODES:
+            (hosts.home(index) / "plugins/meter.so").unlink()
+        hosts.restart(*NODES)
+        add_one("meter")(hosts, 3)
+
+    def test_a_suspended_object_resumes_on_a_compatible_fix(self) -> None:
+        hosts = self.hosts
+        hosts.tables, hosts.served = table("meter", "'meter'"), ["meter"]
+        hosts.install_meter(NODES)
+        hosts.begin()
+        hosts.apply(0)
+        add_one("meter")(hosts, 1)
+        with socket.create_connection((HOST, hosts.ports[0])) as connection:
+            connection.sendall(b"PARLEY.CALL meter abort\r\n")
+            wait_until("a node crashes", hosts.exits)
+
+        def supervise() -> bool:
+            with contextlib.suppress(RuntimeError):  # A node may crash again at once.
+                hosts.restart(*(each for each in NODES if hosts.processes[each].poll()))
+            return sum("suspended on this node" in hosts.log(index) for index in NODES) >= 2
+
+        wait_until("a majority has suspended the object", supervise)
+        hosts.install_meter(NODES, "-DFIXED")
+        self.assertIn("must declare", hosts.apply(0, status=78))
+        hosts.install_meter(NODES, "-DFIXED", "-DVERSION=2", "-DCOMPATIBLE")
+        hosts.apply(0)
+        add_one("meter")(hosts, 2)
+
+
+if __name__ == "__main__":
+    run_tests()
