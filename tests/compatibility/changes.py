@@ -4,23 +4,15 @@
 Usage: changes.py BUILD [ARGUMENTS OF UNITTEST]
 """
 
-import contextlib
 import json
 import os
 import pty
 import shutil
-import signal
 import socket
 import subprocess
-import sys
-import threading
-import unittest
-from collections.abc import Iterator
-from pathlib import Path
-from typing import Any
 
-from hosts import BUILD, ROOT, Hosts, HostsTest, run_tests, table
-from servers import HOST, Reply, Servers, as_map, ask, read_reply, wait_until
+from hosts import BUILD, ROOT, HostsTest, run_tests, table
+from servers import HOST, ask, wait_until
 
 BELL = """PROGRAM Bell;
 CONSTANT Set<Principal> N;
