@@ -4,6 +4,7 @@
 #include "apps/assembly/program_upgrade.h"
 #include "apps/control/revision/checked_record.h"
 #include "apps/control/revision/revision_control.h"
+#include "apps/service/coverage_mark.h"
 #include "core/kernel/log_entry.h"
 
 namespace parley {
