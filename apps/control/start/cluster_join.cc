@@ -128,11 +128,14 @@ ClusterJoin::Hints ClusterJoin::ask(Duration patience) const {
   return credible;
 }
 
-/// A member prefers a hint that lists it, because any other may come from a wrong directory.
+/// A member prefers a hint that lists it, because any other may come from a wrong directory. An
+/// empty peer may run a wrong file.
 std::optional<ClusterHint> ClusterJoin::latest_of(const Hints& hints, bool is_member) const {
   const auto latest = std::ranges::max_element(hints, {}, [&](const auto& each) {
     const ClusterHint& hint = each.second;
-    return std::tuple{is_member && number_in(hint), hint.revision, hint.principals.size()};
+    const auto identity = identity_in(hint);
+    return std::tuple{is_member && number_in(hint), hint.revision,
+                      !identity || !identity->known.empty(), hint.principals.size()};
   });
   return latest == hints.end() ? std::nullopt : std::optional{latest->second};
 }
@@ -142,7 +145,7 @@ std::string ClusterJoin::why_empty_node_waits(const Hints& hints) const {
   const PrincipalSet trusted = revision::electorate_of(file_, {}).trusted;
   PrincipalSet answering;
   for (const auto& [peer, hint] : hints) {
-    answering.insert(peer);
+    if (earlier_.empty() || number_in(hint)) answering.insert(peer);
     for (const auto& [other, its_hint] : hints) {
       if (hint.revision == 0 || !trusted.includes({peer, other}) ||
           !are_of_different_clusters(hint, its_hint))
@@ -154,7 +157,7 @@ std::string ClusterJoin::why_empty_node_waits(const Hints& hints) const {
     }
   }
   const auto has_data = [](const auto& each) { return may_have_data(each.second); };
-  // One earlier node that is empty may have lost its disk.
+  // One earlier node that is empty may have lost its disk, or may have been given the wrong file.
   const bool is_new = !answering.empty() && (earlier_.empty() || (answering & earlier_).size() >=
                                                                      majority(earlier_.size()));
   if (why_no_founder_.empty() || is_new || std::ranges::any_of(hints, has_data) ||
@@ -283,8 +286,8 @@ bool ClusterJoin::is_other_clusters(const revision::Revision& fetched,
   if (record && std::ranges::none_of(record->objects, is_deleted)) return false;
   if (!own.empty()) return true;
   if (stored != nullptr) return !stored->histories;
-  // Only a directory of an earlier release can have a history without a file that says so.
-  return read_contact(directory_) == Contact::Unknown && fits_file();
+  // An earlier release recorded no ids, and this one records them just after it has joined.
+  return read_contact(directory_) != Contact::None && fits_file();
 }
 
 /// Whether the directory is that of an earlier node of this name, which may have missed its

@@ -70,7 +70,13 @@ class AdviceFollower final : public Workload {
     } else if (says(message, "put it back")) {
       if (run_.storage.put_back(node)) count(node, "directory_put_back");
     } else if (says(message, "never been ready")) {
-      if (!has_voted_.contains(node) && !run_.storage.is_stray(node)) move_data_away(node, message);
+      if (run_.storage.is_stray(node)) return run_.nodes.start(node);
+      if (has_voted_.contains(node)) {
+        count(node, "file_put_back");
+        run_.nodes.machine(node).files.document = run_.document;
+      } else {
+        move_data_away(node, message);
+      }
     } else if (says(message, "move the old data away") && !run_.storage.is_stray(node)) {
       move_data_away(node, message);
     }

@@ -4,6 +4,7 @@
 #include "apps/control/repair/history_monitor.h"
 #include "apps/service/comparison/state_comparison.h"
 #include "core/kernel/recovery/guard.h"
+#include "core/kernel/recovery/history_exchange.h"
 
 namespace parley {
 namespace {
@@ -58,6 +59,21 @@ bool has_no_majority_state(const RunContext& run, const InstanceRoute& object) {
          });
 }
 
+/// An emptied founder and one that never joined look like a new cluster while the third is silent.
+/// Only allow_founding = false tells them apart.
+bool has_founded_unwarned(const RunContext& run, PrincipalId node, const DiskLoss& loss,
+                          const InstanceRoute& object) {
+  const Node* const kernel = run.world.kernel(node);
+  if (kernel == nullptr || kernel->tables().deployment.revision > 0) return false;
+  const auto* const exchange = histories::HistoryExchange::of(*kernel);
+  const histories::ObjectHistory* const history =
+      exchange == nullptr ? nullptr : exchange->find(object.id);
+  if (history == nullptr || history->founding() != Founding::ByMajority) return false;
+  const bool has_founded = history->has_founded() || history->state().promised != 0;
+  return has_founded && !loss.witnesses.empty() && (loss.witnesses & loss.in_reach).empty() &&
+         !kernel->recovery_guard()->loss();
+}
+
 /// Two members are empty then, and the late one cannot show that it has never voted.
 bool has_lost_only_witness(const RunContext& run, const InstanceRoute& object) {
   const auto has_refused = [&](PrincipalId node) {
@@ -90,6 +106,8 @@ std::optional<Excuse> find_excuse(const RunContext& run) {
         return std::nullopt;
       if (votes_unnoticed(run, node, loss, object))
         return Excuse{"no node in reach could know of a loss", true};
+      if (has_founded_unwarned(run, node, loss, object))
+        return Excuse{"an emptied founder and a late one looked like a new cluster", true};
       if (loss.found == DataLoss::LastAppend && loss.redundancy == Redundancy::Exceeded &&
           ++last_appends >= majority(members))
         return Excuse{"a majority lost its last append, which looks like a power failure", true};

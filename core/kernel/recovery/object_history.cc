@@ -31,6 +31,7 @@ std::optional<PrincipalId> ObjectHistory::advance(const HistoryCheck::ObjectView
   electorate_ = view.route->hosts - setting_.bystanders;
   answered_ = peers.confirming | PrincipalSet{setting_.self};
   absent_ = peers.absent;
+  empty_peers_ = (at_stage(peers, Stage::Empty) & peers.confirming) - peers.foreign;
   is_unknown_ = at_stage(peers, Stage::Empty).size() == peers.reports.size();
   const HistoryState before = state_;
   knowing_history_ = missing_witnesses_ = {};
@@ -196,7 +197,9 @@ bool ObjectHistory::may_agree(const Surroundings& peers) const {
 /// still runs an earlier release.
 bool ObjectHistory::is_quorum(const PrincipalSet& nodes) const {
   if (state_.stage == Stage::Unidentified) return nodes.includes(members_->members);
-  return (nodes & founders()).size() >= founders_needed();
+  // A founder that has lost its disk takes no part in the agreement, but may say that it is empty.
+  return (nodes & founders()).size() >= majority(founders().size()) &&
+         ((nodes | empty_peers_) & founders()).size() >= founders_needed();
 }
 
 /// This node, and the peers that are in the same situation.

@@ -105,6 +105,7 @@ class ObjectHistory {
   PrincipalSet electorate_;
   PrincipalSet answered_;
   PrincipalSet absent_;
+  PrincipalSet empty_peers_;
   PrincipalSet knowing_history_;
   PrincipalSet missing_witnesses_;
   bool is_unknown_ = true;        ///< No peer reports a history.

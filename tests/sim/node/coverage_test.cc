@@ -115,6 +115,25 @@ TEST(NodeCoverageTest, ANodeOnAnotherClustersDirectoryWritesNoRestorableBackup) 
   }
 }
 
+// In these seeds of `./dev campaign nodes`, a disk was lost or exchanged around the founding.
+TEST(NodeCoverageTest, FaultsAroundTheFoundingNeitherSplitNorStopACluster) {
+  Plan plan = node_plan();
+  plan.hurt_ticks = plan.workloads.front().ticks.to = 5'000;
+  plan.progress_ticks = 30'000;
+  const std::string store = "apply/multi_paxos";
+  const std::map<Names, std::vector<std::uint64_t>> rows{
+      {{store, store}, {734}},
+      {{store, "apply/five_members", "apply/other_members"}, {860, 888, 919}},
+      {{"apply/vertical_paxos", "apply/primary_backup"}, {7248}}};
+  for (const auto& [deployments, seeds] : rows) {
+    const SimulatedDeployment lab = changing_cluster(deployments, {.digest = false});
+    for (const std::uint64_t seed : seeds) {
+      const RunReport run = lab.simulator->run(plan, seed);
+      EXPECT_FALSE(run.violation) << seed << ": " << run.violation->message;
+    }
+  }
+}
+
 TEST(NodeCoverageTest, DefaultSeedsCompactTransferAndCompareStates) {
   CampaignReport report;
   run_seeds({"../../configs/kv"}, default_plan(), 200, report);
