@@ -16,8 +16,8 @@ reports_version() {
   prints "parley $version" prefix/bin/parley version
   prefix/bin/parley version --json | jq -e '.commit | test("^([0-9a-f]{40,}(-dirty)?|unknown)$")'
   prefix/bin/parley plugins list --json |
-    jq -e --arg version "$version" \
-      '[.. | objects | .version // empty | select(startswith("source-") | not)] | unique == [$version]'
+    jq -e --arg version "$version" '[.. | objects | .version // empty] |
+      map(select(startswith("source-") | not)) | unique == [$version]'
 }
 
 find_parley() {
