@@ -79,9 +79,14 @@ Result<std::string> ClusterJoin::attempt() {
       (directory_ / "cluster.toml").is_file() && (stored != nullptr || !is_unused(directory_));
   const bool must_wait = has_met_cluster_ || (stored != nullptr && !number);
   const Hints hints = ask(has_data && !must_wait ? 300ms : 2s);
-  if (!has_data && stored == nullptr) {
-    if (const std::string reason = why_empty_node_waits(hints); !reason.empty())
-      return wait(CoverageMark::JoinWaitsForPeers, reason);
+  // A node records the ids just after it has joined, so until then it knows its cluster no better
+  // than an empty one.
+  const bool lacks_ids =
+      read_contact(directory_) == Contact::Made && revision::read_history_ids(directory_).empty();
+  if (stored == nullptr && (!has_data || lacks_ids)) {
+    std::string reason = conflict_among(hints);
+    if (reason.empty() && !has_data) reason = why_empty_node_waits(hints);
+    if (!reason.empty()) return wait(CoverageMark::JoinWaitsForPeers, reason);
   }
   const std::optional<ClusterHint> hint =
       latest_of(hints, has_data && (stored == nullptr || number));
@@ -140,12 +145,10 @@ std::optional<ClusterHint> ClusterJoin::latest_of(const Hints& hints, bool is_me
   return latest == hints.end() ? std::nullopt : std::optional{latest->second};
 }
 
-/// An empty node cannot tell which of two clusters is its own, nor that a silent one is new.
-std::string ClusterJoin::why_empty_node_waits(const Hints& hints) const {
+/// An empty node cannot tell which of two clusters is its own.
+std::string ClusterJoin::conflict_among(const Hints& hints) const {
   const PrincipalSet trusted = revision::electorate_of(file_, {}).trusted;
-  PrincipalSet answering;
   for (const auto& [peer, hint] : hints) {
-    if (earlier_.empty() || number_in(hint)) answering.insert(peer);
     for (const auto& [other, its_hint] : hints) {
       if (hint.revision == 0 || !trusted.includes({peer, other}) ||
           !are_of_different_clusters(hint, its_hint))
@@ -155,6 +158,15 @@ std::string ClusterJoin::why_empty_node_waits(const Hints& hints) const {
              " have the data of different clusters. Stop the wrong one; see "
              "docs/operating/histories.md";
     }
+  }
+  return {};
+}
+
+/// An empty node cannot tell that a silent cluster is new.
+std::string ClusterJoin::why_empty_node_waits(const Hints& hints) const {
+  PrincipalSet answering;
+  for (const auto& [peer, hint] : hints) {
+    if (earlier_.empty() || number_in(hint)) answering.insert(peer);
   }
   const auto has_data = [](const auto& each) { return may_have_data(each.second); };
   // One earlier node that is empty may have lost its disk, or may have been given the wrong file.
@@ -286,8 +298,8 @@ bool ClusterJoin::is_other_clusters(const revision::Revision& fetched,
   if (record && std::ranges::none_of(record->objects, is_deleted)) return false;
   if (!own.empty()) return true;
   if (stored != nullptr) return !stored->histories;
-  // An earlier release recorded no ids, and this one records them just after it has joined.
-  return read_contact(directory_) != Contact::None && fits_file();
+  // Only a directory of an earlier release can have a history without a file that says so.
+  return read_contact(directory_) == Contact::Unknown && fits_file();
 }
 
 /// Whether the directory is that of an earlier node of this name, which may have missed its

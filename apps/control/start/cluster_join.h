@@ -44,6 +44,7 @@ class ClusterJoin {
 
   Hints ask(Duration patience) const;
   std::optional<ClusterHint> latest_of(const Hints& hints, bool is_member) const;
+  std::string conflict_among(const Hints& hints) const;
   std::string why_empty_node_waits(const Hints& hints) const;
   Status prepare_first_boot(const Hints& hints) const;
   bool runs_other_document(const ClusterHint& hint) const;
