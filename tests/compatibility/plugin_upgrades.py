@@ -255,7 +255,7 @@ class UpgradeTest(HostsTest):
         self.assertIn("upgrade r2 (program counter)", hosts.apply(0))
         self.push(211)
         self.write_counter(1)
-        self.assertIn("program counter no longer stores is_new", hosts.parley(0, "plan"))
+        self.assertIn("program counter no longer has is_new", hosts.parley(0, "plan"))
         self.write_counter(1, COUNTER.replace("Nat total", "Int total"))
         self.assertIn("to keep its type", hosts.apply(0, status=78))
         hosts.restart(*NODES)

@@ -176,6 +176,7 @@ void ObjectCodes::on_state(InstanceId object, PluginEvent event, ByteView detail
   Replica* const hosted = find(object);
   if (hosted == nullptr) return;
   Replica& replica = *hosted;
+  if (event == PluginEvent::Apply && replica.is_new && has_booted_) establish(replica);
   if (event == PluginEvent::Apply && replica.claim == Claim::Settled) return;
   if (event == PluginEvent::Rejected) return on_rejected(replica);
   if (replica.claim == Claim::Unverified) {

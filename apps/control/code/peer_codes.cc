@@ -112,8 +112,7 @@ bool PeerCodes::has_other_build(PrincipalId peer, InstanceId object) const {
   const auto own = revision::PluginPin::parse(own_pins_.at(object));
   const auto other = revision::PluginPin::parse(theirs->second);
   const auto is_third_build = [&](const auto& each) {
-    return each.first.second == object && each.second != theirs->second &&
-           each.second != own_pins_.at(object);
+    return each.first.second == object && each.second != theirs->second;
   };
   return own.version == other.version && own.platform == other.platform &&
          own.digest != other.digest && std::ranges::none_of(their_pins_, is_third_build);

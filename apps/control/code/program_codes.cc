@@ -3,6 +3,7 @@
 
 #include "apps/assembly/program_upgrade.h"
 #include "apps/control/revision/checked_record.h"
+#include "apps/control/revision/differences.h"
 #include "apps/control/revision/revision_control.h"
 #include "apps/service/coverage_mark.h"
 #include "core/kernel/log_entry.h"
@@ -207,8 +208,11 @@ Status ProgramCodes::check(const FilePath& directory, const Tables& tables,
     if (!found || found->latest.code == tables.instance(program.instance)->code) continue;
     const auto earlier = tables_of_writer(found->latest, program, read);
     if (!earlier) return earlier.error();
-    const std::string why = upgrade_obstacle(*(*earlier)->deployment.program(program.instance),
-                                             *(*earlier)->catalogue, program, *tables.catalogue);
+    const ProgramEntry& was = *(*earlier)->deployment.program(program.instance);
+    std::string why = upgrade_obstacle(was, *(*earlier)->catalogue, program, *tables.catalogue);
+    // Only a plan can ask for consent to a loss.
+    if (why.empty() && tables.deployment.revision == 0)
+      why = revision::state_dropped_by(was, program);
     if (!why.empty()) return other_source_error("program " + program.name, " (" + why + ')');
   }
   return {};

@@ -149,8 +149,8 @@ std::string state_dropped_by(const ProgramEntry& was, const ProgramEntry& now) {
   if (now.definition == nullptr) return {};
   std::string text;
   for (const std::string& name : now.definition->dropped(*was.definition))
-    text += (text.empty() ? "program " + now.name + " no longer stores " : ", ") + name;
-  return text;
+    text += (text.empty() ? "program " + now.name + " no longer has " : ", ") + name;
+  return text.empty() ? text : text + ", and drops what is stored for that";
 }
 
 bool DefinedObject::is_on_disk() const {

@@ -426,7 +426,7 @@ class Planner {
     if (!loss.empty()) add_loss(loss);
     // An absent node might skip this source, and give the old values to one that reuses the names.
     if (!loss.empty() && !wanted_.deployment.removed().includes(next_.excused))
-      refusals_.push_back(loss + ", so the change needs all nodes");
+      refusals_.push_back(loss + "; such a change needs all nodes");
     return true;
   }
 

@@ -129,9 +129,15 @@ std::string Succession::obstacle_of_program() const {
 
 std::vector<std::string> Succession::dropped() const {
   std::vector<std::string> names;
-  for (std::size_t i = present.records.size(); i < earlier.records.size(); ++i)
-    names.push_back(earlier.records[i].name);
+  const auto add_last = [&](const auto& before, const auto& after) {
+    for (std::size_t i = after.size(); i < before.size(); ++i) names.push_back(before[i].name);
+  };
+  add_last(earlier.records, present.records);
+  add_last(earlier.enumerations, present.enumerations);
   for (std::size_t i = 0; i < earlier.roles.size(); ++i) {
+    add_last(earlier.roles[i].outputs, present.roles[i].outputs);
+    if (const Transition* const removed = first_only_in(earlier.roles[i], present.roles[i]))
+      names.push_back(removed->name);
     for (const Variable& variable : earlier.roles[i].variables) {
       const auto keeps = [&](const Variable& each) {
         return each.name == variable.name && !each.is_volatile;
