@@ -49,15 +49,13 @@ bool PeerCodes::follow_tables() {
 }
 
 Bytes PeerCodes::announcement(const std::set<InstanceId>& established) const {
-  auto pins = own_pins_;
-  std::erase_if(pins, [&](const auto& each) { return !established.contains(each.first); });
   Bytes bytes;
   Writer out{bytes};
-  out.varint(own_.size() + pins.size());
-  for (const auto& [instance, pin] : pins) {
+  out.varint(own_.size() + own_pins_.size());
+  for (const auto& [instance, pin] : own_pins_) {
     out.u16(instance.value | pin_entry_bit);
     out.flag(false);
-    write_code(out, {.version = pin});
+    write_code(out, {.plugin = established.contains(instance) ? "" : "new", .version = pin});
   }
   for (const auto& [instance, code] : own_) {
     const bool is_implied = is_implied_code(code);
@@ -81,7 +79,8 @@ void PeerCodes::on_announcement(PrincipalId peer, ByteView extensions) {
     const auto code = in.flag() ? std::nullopt : std::optional{read_code(in)};
     if (instance.value <= instance_number_max) theirs_[{peer, instance}] = code;
     const InstanceId pinned{static_cast<std::uint16_t>(instance.value ^ pin_entry_bit)};
-    if (code && pinned.value <= instance_number_max) their_pins_[{peer, pinned}] = code->version;
+    if (code && pinned.value <= instance_number_max)
+      (code->plugin.empty() ? their_pins_ : new_pins_)[{peer, pinned}] = code->version;
   }
   for (const ObjectEntry& object : tables_.deployment.objects) {
     if (!extensions.empty() && !in.ok())
@@ -107,15 +106,19 @@ void PeerCodes::compare(PrincipalId peer, const ObjectEntry& object) {
 }
 
 bool PeerCodes::has_other_build(PrincipalId peer, InstanceId object) const {
-  const auto theirs = their_pins_.find({peer, object});
-  if (theirs == their_pins_.end() || !own_pins_.contains(object)) return false;
+  const bool is_established = their_pins_.contains({peer, object});
+  if (!own_pins_.contains(object) || (!is_established && !new_pins_.contains({peer, object})))
+    return false;
+  // A build that has used no log yet counts only if at least two peers have it, and none another.
+  auto pins = their_pins_;
+  if (!is_established) pins.insert(new_pins_.begin(), new_pins_.end());
+  std::erase_if(pins, [&](const auto& each) { return each.first.second != object; });
+  const std::string& theirs = pins.at({peer, object});
   const auto own = revision::PluginPin::parse(own_pins_.at(object));
-  const auto other = revision::PluginPin::parse(theirs->second);
-  const auto is_third_build = [&](const auto& each) {
-    return each.first.second == object && each.second != theirs->second;
-  };
+  const auto other = revision::PluginPin::parse(theirs);
   return own.version == other.version && own.platform == other.platform &&
-         own.digest != other.digest && std::ranges::none_of(their_pins_, is_third_build);
+         own.digest != other.digest && (is_established || pins.size() >= 2) &&
+         std::ranges::all_of(pins, [&](const auto& each) { return each.second == theirs; });
 }
 
 const std::string* PeerCodes::difference(PrincipalId peer, InstanceId object) const {

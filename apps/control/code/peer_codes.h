@@ -29,7 +29,7 @@ class PeerCodes {
   /// Takes in the objects that a reload has put into the tables. Returns whether one of the new
   /// ones has code that peers cannot assume.
   bool follow_tables();
-  /// It names the builds of these objects, which have used their logs.
+  /// It marks the builds of these objects as those that have used their logs.
   Bytes announcement(const std::set<InstanceId>& established) const;
   /// Updates what is known of the peer, and logs each difference. Accepts any bytes.
   void on_announcement(PrincipalId peer, ByteView extensions);
@@ -54,6 +54,7 @@ class PeerCodes {
   std::map<std::pair<PrincipalId, InstanceId>, std::optional<ObjectCode>> theirs_;
   std::map<InstanceId, std::string> own_pins_;
   std::map<std::pair<PrincipalId, InstanceId>, std::string> their_pins_;
+  decltype(their_pins_) new_pins_;  ///< Of builds that have not used their logs yet.
   PrincipalSet announced_;
   PrincipalSet outdated_;
   std::map<std::pair<PrincipalId, InstanceId>, std::string> differences_;
