@@ -153,12 +153,14 @@ const std::string* ObjectCodes::objection(PrincipalId peer, InstanceId instance)
 /// Unless a revision pins that build, only its peers show that its own file has been rebuilt.
 /// Founders may differ, because each host may have compiled the plugin for itself.
 bool ObjectCodes::would_replay_other_build(Replica& replica, PrincipalId peer) {
+  const RecoveryGuard* const guard = environment_.kernel().recovery_guard();
+  if (guard == nullptr || (!replica.is_new && !guard->has_unrepaired_loss())) return false;
   const auto* const exchange = histories::HistoryExchange::of(environment_.kernel());
   if (!peers_.has_other_build(peer, replica.id) || exchange == nullptr) return false;
   const histories::ObjectHistory* const history = exchange->find(replica.id);
   const bool is_late = replica.is_new && history != nullptr && !history->has_founded() &&
                        history->state().stage != histories::Stage::Unidentified;
-  if (!is_late && !environment_.kernel().recovery_guard()->has_unrepaired_loss()) return false;
+  if (!is_late && !guard->has_unrepaired_loss()) return false;
   if (is_late && history->state().stage == histories::Stage::Empty) return true;  // It may found.
   if (!replica.other_build.empty()) return true;
   replica.other_build = "the peers run another build of " + describe_code(replica.code);
