@@ -35,11 +35,6 @@ std::uint64_t history_id_on(const Node& node, InstanceId instance) {
   return has_id ? history->state().id : 0;
 }
 
-PrincipalSet missing_witnesses_on(const Node& node, InstanceId instance) {
-  const histories::ObjectHistory* history = history_on(node, instance);
-  return history == nullptr ? PrincipalSet{} : history->missing_witnesses();
-}
-
 bool HistoryMonitor::is_excluded(InstanceId instance) const {
   const histories::ObjectHistory* history = history_on(node_, instance);
   const PrincipalSet foreign = foreign_peers_of(node_) & node_.tables().instance(instance)->hosts;

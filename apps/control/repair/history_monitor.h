@@ -17,8 +17,6 @@ namespace parley {
 bool awaits_rollout(const Node& node, InstanceId object);
 /// 0 if the object has no id on this node.
 std::uint64_t history_id_on(const Node& node, InstanceId instance);
-/// As ObjectHistory::missing_witnesses.
-PrincipalSet missing_witnesses_on(const Node& node, InstanceId instance);
 
 class HistoryMonitor {
  public:

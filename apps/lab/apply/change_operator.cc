@@ -51,22 +51,6 @@ PrincipalSet ChangeOperator::known_down() const {
   return nodes & run_.latest.present();
 }
 
-/// Whether a majority of the new copy's members waits to recover, as their logs report. The change
-/// would be abandoned only after a minute.
-bool ChangeOperator::has_lost_successor() const {
-  const revision::PlanStep* const step = run_.latest.step();
-  if (step == nullptr || step->kind != revision::StepKind::Handover) return false;
-  const PrincipalSet& members = run_.latest.instance(step->instance)->members;
-  const auto waits = [&](PrincipalId node) {
-    const Node* const kernel = run_.world.kernel(node);
-    return kernel != nullptr && kernel->tables().instance(step->instance) != nullptr &&
-           kernel->participation(step->instance) == Participation::Recovering &&
-           kernel->recovery_guard()->has_unrepaired_loss();
-  };
-  return std::cmp_greater_equal(std::ranges::count_if(members.members(), waits),
-                                majority(members.size()));
-}
-
 void ChangeOperator::complete() {
   run_.document = requests_.front().document;
   requests_.pop_front();
@@ -89,7 +73,6 @@ void ChangeOperator::poll() {
   };
   if (!node_ || !is_trusted(*node_)) node_ = run_.draw_node(prng_, is_trusted);
   if (!node_) return;
-  if (run_.covered.is_healed && has_lost_successor()) give_up(false);
   if (latest.number == giving_up_.first && latest.is_abandonable() && !latest.is_cancelling)
     return giving_up_.second ? request(true) : cancel();
   // A command that failed or was interrupted may still have been decided.

@@ -39,7 +39,6 @@ class ChangeOperator {
   void prepare_hosts(Change& change);
   void give_file(PrincipalId node, std::size_t document);
   PrincipalSet known_down() const;
-  bool has_lost_successor() const;
   void complete();
   void request(bool supersedes);
   void cancel();

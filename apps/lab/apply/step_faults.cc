@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lab/apply/step_faults.h"
 
-#include "apps/control/repair/history_monitor.h"
 #include "apps/control/revision/revision_control.h"
 #include "apps/service/encoded_call.h"
+#include "core/kernel/recovery/history_exchange.h"
 #include "core/objects/engine.h"
 
 namespace parley::changes {
@@ -225,9 +225,11 @@ void StepFaults::poll() {
   if (broken_) mend_instance();
   // A node that waits after a torn append, a loss or a late start may need every other member.
   const auto awaits_witness = [&](PrincipalId node) {
-    return std::ranges::any_of(run_.latest.instances, [&](const auto& each) {
-      return !missing_witnesses_on(*run_.world.kernel(node), each.id).empty();
-    });
+    const auto* const exchange = histories::HistoryExchange::of(*run_.world.kernel(node));
+    return exchange != nullptr && std::ranges::any_of(run_.latest.instances, [&](const auto& each) {
+             const histories::ObjectHistory* const history = exchange->find(each.id);
+             return history != nullptr && !history->missing_witnesses().empty();
+           });
   };
   const bool needs_all = abandoned_ && run_.world.now() > abandoned_at_ + 10s &&
                          (!run_.storage.not_voting(run_.faulty).empty() ||

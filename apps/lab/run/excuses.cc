@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lab/run/excuses.h"
 
-#include "apps/control/repair/history_monitor.h"
 #include "apps/service/comparison/state_comparison.h"
 #include "core/kernel/recovery/guard.h"
-#include "core/kernel/recovery/history_exchange.h"
 
 namespace parley {
 namespace {
@@ -59,32 +57,6 @@ bool has_no_majority_state(const RunContext& run, const InstanceRoute& object) {
          });
 }
 
-/// An emptied founder and one that never joined look like a new cluster while the third is silent.
-/// Only allow_founding = false tells them apart.
-bool has_founded_unwarned(const RunContext& run, PrincipalId node, const DiskLoss& loss,
-                          const InstanceRoute& object) {
-  const Node* const kernel = run.world.kernel(node);
-  if (kernel == nullptr || kernel->tables().deployment.revision > 0) return false;
-  const auto* const exchange = histories::HistoryExchange::of(*kernel);
-  const histories::ObjectHistory* const history =
-      exchange == nullptr ? nullptr : exchange->find(object.id);
-  if (history == nullptr || history->founding() != Founding::ByMajority) return false;
-  const bool has_founded = history->has_founded() || history->state().promised != 0;
-  return has_founded && !loss.witnesses.empty() && (loss.witnesses & loss.in_reach).empty() &&
-         !kernel->recovery_guard()->loss();
-}
-
-/// Two members are empty then, and the late one cannot show that it has never voted.
-bool has_lost_only_witness(const RunContext& run, const InstanceRoute& object) {
-  const auto has_refused = [&](PrincipalId node) {
-    return run.storage.losses().contains(node) && run.nodes.machine(node).exit.has_value();
-  };
-  return std::ranges::any_of(run.nodes.running(), [&](PrincipalId node) {
-    const PrincipalSet witnesses = missing_witnesses_on(*run.world.kernel(node), object.id);
-    return !witnesses.empty() && std::ranges::all_of(witnesses.members(), has_refused);
-  });
-}
-
 }  // namespace
 
 std::optional<Excuse> find_excuse(const RunContext& run) {
@@ -96,8 +68,6 @@ std::optional<Excuse> find_excuse(const RunContext& run) {
       excuse = {"a diverged state spread before it was found, and no majority agrees", false};
     if (cannot_spare_diverged_replica(run, object))
       excuse = {"a replica diverged, and the others were no intact majority", false};
-    if (has_lost_only_witness(run, object))
-      excuse = {"a member that cannot recover lost its disk before another had joined", false};
     for (const auto& [node, loss] : run.storage.losses()) {
       if (!object.hosts.contains(node)) continue;
       // Every peer could have told it, so another member's trouble is no excuse.
@@ -106,8 +76,6 @@ std::optional<Excuse> find_excuse(const RunContext& run) {
         return std::nullopt;
       if (votes_unnoticed(run, node, loss, object))
         return Excuse{"no node in reach could know of a loss", true};
-      if (has_founded_unwarned(run, node, loss, object))
-        return Excuse{"an emptied founder and a late one looked like a new cluster", true};
       if (loss.found == DataLoss::LastAppend && loss.redundancy == Redundancy::Exceeded &&
           ++last_appends >= majority(members))
         return Excuse{"a majority lost its last append, which looks like a power failure", true};

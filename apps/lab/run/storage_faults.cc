@@ -297,13 +297,7 @@ void StorageFaults::poll() {
     const Node* kernel = world_.kernel(node);
     const Disk& disk = world_.disk(node);
     if (kernel == nullptr || disk.synced() < disk.appended()) continue;
-    // A node without a log may have had one under a later revision, which it has yet to learn.
-    const auto is_ahead = [&](PrincipalId peer) {
-      return tables_of(peer).deployment.revision > tables_of(node).deployment.revision;
-    };
-    const bool is_unaware =
-        kernel->recovery_guard() == nullptr && std::ranges::any_of(cluster_.running(), is_ahead);
-    if (votes(node) && is_checked(node) && !must_refuse(node) && !is_unaware) losses_.erase(node);
+    if (votes(node) && is_checked(node) && !must_refuse(node)) losses_.erase(node);
     if (!cluster_.setting().has_whole_nodes &&
         kernel->participation(guard_instance) == Participation::Refused)
       cluster_.exit(node,
