@@ -5,6 +5,7 @@
 #pragma once
 
 #include "apps/control/code/kept_plugins.h"
+#include "apps/control/revision/compose.h"
 #include "apps/control/start/node_start.h"
 #include "apps/host/revision/document.h"
 #include "apps/host/revision/settings.h"
