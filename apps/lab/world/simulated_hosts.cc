@@ -31,9 +31,8 @@ class SimulatedHosts::Host final : public ServiceDriver {
   Host(SimulatedHosts& all, PrincipalId node, const Tables& tables)
       : all_(all),
         node_(node),
-        own_targets_(tables),
-        service_(*this, tables, all.world_.kernel(node)->self(),
-                 &tables == &all.tables_ ? all.targets_ : own_targets_, all.options_) {}
+        targets_(tables, &all.targets_),
+        service_(*this, tables, all.world_.kernel(node)->self(), targets_, all.options_) {}
 
   ObjectService& service() { return service_; }
   PrincipalId node() const { return node_; }
@@ -105,7 +104,7 @@ class SimulatedHosts::Host final : public ServiceDriver {
   std::uint64_t incarnation_ = ++all_.last_number_;
   Duration booted_ = all_.world_.now();
   std::map<RequestId, Answer> requests_;
-  resp::CallTargets own_targets_;
+  resp::CallTargets targets_;
   ObjectService service_;
 };
 

@@ -90,7 +90,7 @@ class SimulatedHosts {
   ServiceOptions options_;
   std::uint64_t quota_;
   const InstanceRoute* timed_;
-  resp::CallTargets targets_{tables_};
+  resp::CallTargets::Cache targets_;
   Payloads<Task> tasks_;
   std::map<PrincipalId, std::unique_ptr<Host>> hosts_;
   std::map<PrincipalId, Duration> errors_;  ///< Of the wall clocks that are wrong.
