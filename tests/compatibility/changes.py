@@ -411,8 +411,9 @@ class ChangeTest(HostsTest):
         hosts.backend = f"{{ source = '{ROOT}/apps/examples/multi_paxos/multi_paxos.mommie' }}"
         hosts.begin()
         hosts.restart(2, wipes=True)
-        self.assertEqual(hosts.processes.pop(2).wait(60), 74)
-        self.assertIn("--renew kv --without r2", hosts.log(2))
+        hosts.expect(2, "GET first", "1")
+        hosts.apply(0)  # It follows the renewal to its end.
+        hosts.kill(2)
         self.assertIn("--without", hosts.apply(0, "--renew", "kv", status=69))
         hosts.apply(0, "--renew", "kv", "--without", "r2")
         hosts.start(2)

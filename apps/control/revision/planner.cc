@@ -541,27 +541,28 @@ Result<ChangePlan> plan_steps(const Revision& current, Document document, const 
   return plan;
 }
 
-Result<ChangePlan> plan_document(const Revision& current, Document document, const Inputs& inputs) {
+}  // namespace
+
+Result<ChangePlan> plan_document(const Revision& current, Document document,
+                                 const ChangeRequest& request, const Survey& survey,
+                                 const DocumentReader& read) {
   document.principals = current.principal_names();
-  const Result<Contents> wanted = inputs.read(document);
+  const Result<Contents> wanted = read(document);
   if (!wanted) return wanted.error();
   const auto plan_from = [&](const Revision& from) {
-    return plan_steps(from, document, *wanted, inputs);
+    return plan_steps(from, document, *wanted, {request, survey, read});
   };
   if (current.step() == nullptr) return plan_from(current);
-  const Result<Contents> applied = inputs.read(current.documents.back());
-  if (applied && applied->plugins == wanted->plugins &&
-      repeats_change(current, inputs.request, document))
-    return resume_change(current, inputs.request);
-  return supersede_change(current, inputs.survey.is_stuck, plan_from);
+  const Result<Contents> applied = read(current.documents.back());
+  if (applied && applied->plugins == wanted->plugins && repeats_change(current, request, document))
+    return resume_change(current, request);
+  return supersede_change(current, survey.is_stuck, plan_from);
 }
-
-}  // namespace
 
 Result<ChangePlan> plan_change(const Revision& current, const ChangeRequest& request,
                                const Survey& survey, const DocumentReader& read) {
-  return plan_document(current, {.content = request.content, .plugins = request.plugins},
-                       {request, survey, read});
+  return plan_document(current, {.content = request.content, .plugins = request.plugins}, request,
+                       survey, read);
 }
 
 Result<ChangePlan> plan_member_change(const Revision& current, const std::string& object,
@@ -589,7 +590,7 @@ Result<ChangePlan> plan_member_change(const Revision& current, const std::string
   });
   Survey unhurried = survey;
   unhurried.is_stuck = false;  // A member command has no file that could correct a change.
-  return plan_document(current, std::move(document), {request, unhurried, read});
+  return plan_document(current, std::move(document), request, unhurried, read);
 }
 
 }  // namespace parley::revision

@@ -37,6 +37,11 @@ struct ChangePlan {
 Result<ChangePlan> plan_change(const Revision& current, const ChangeRequest& request,
                                const Survey& survey, const DocumentReader& read);
 
+/// The same for a document in place of the request's file, such as one that the cluster runs.
+Result<ChangePlan> plan_document(const Revision& current, Document document,
+                                 const ChangeRequest& request, const Survey& survey,
+                                 const DocumentReader& read);
+
 /// Adds or removes one member of an object whose backend has fixed members, by a handover. It does
 /// not wait for nodes that are down. The error is Unavailable while another change is in progress.
 Result<ChangePlan> plan_member_change(const Revision& current, const std::string& object,

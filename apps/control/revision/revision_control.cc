@@ -46,6 +46,7 @@ RevisionControl::RevisionControl(NodeEnvironment& environment, MemberChanger::Pr
 LocalFacts RevisionControl::local_facts() {
   LocalFacts facts = loader_.local_facts();
   facts.followed_file = followed_file_;
+  facts.lost = lost_objects(environment_.kernel());
   for (const ObjectEntry& object : environment_.tables().deployment.objects) {
     if (object.hosts().contains(environment_.self()) &&
         environment_.kernel().suspension(object.instance) != nullptr)
@@ -83,6 +84,7 @@ IdentityGuard* RevisionControl::identity() {
 
 void RevisionControl::poll() {
   if (RevisionControl::identity() == nullptr) return;
+  renewal_.poll();
   const HistoryIds& ids = identity_.own().known;
   if (ids.empty() || ids == written_ids_) return timer_->start_after(ids.empty() ? 100ms : 1s);
   loader_.write_aside(

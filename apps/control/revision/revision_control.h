@@ -8,6 +8,7 @@
 #include "apps/control/revision/member_gate.h"
 #include "apps/control/revision/planner.h"
 #include "apps/control/revision/reconciler.h"
+#include "apps/control/revision/renewal.h"
 #include "apps/control/status/status.h"
 
 namespace parley::revision {
@@ -79,6 +80,7 @@ class RevisionControl final : private ReconcilerHost {
   IdentityGuard identity_{environment_};
   Reconciler reconciler_;
   MemberGate member_gate_{environment_.driver(), reconciler_};
+  Renewal renewal_{environment_, *this};
   HistoryIds written_ids_ = read_history_ids(environment_.directory());
   std::unique_ptr<ServiceDriver::Timer> timer_;
   std::string logged_;

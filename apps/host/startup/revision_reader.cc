@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/startup/revision_reader.h"
 
+#include "apps/control/revision/renewal.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/own_file.h"
 #include "apps/host/startup/pinned_builds.h"
@@ -112,6 +113,8 @@ void record_file(const revision::DocumentFiles& files, OpenedDeployment& opened)
   revision::Contents contents{std::move(opened.deployment), nullptr, opened.plugins};
   record_document({content_of(files)}, contents);
   opened.deployment = std::move(contents.deployment);
+  opened.deployment.isolates_loss =
+      revision::is_repaired_by_renewal(opened.deployment, *opened.catalogue);
 }
 
 void use_password_of(const revision::SettingValues& settings, Deployment& deployment) {

@@ -53,7 +53,8 @@ class RevisionReader {
   std::map<std::string, std::string> backend_sources_;
 };
 
-/// Lets the programs of a file that no revision holds say which document defines them.
+/// Gives a file that no revision holds what a revision would add: the document that defines its
+/// programs, and the isolation of lost objects.
 void record_file(const revision::DocumentFiles& files, OpenedDeployment& opened);
 
 /// What the named nodes, or all, would start with. A command has opened `file` as `own` with these

@@ -129,7 +129,10 @@ void ChangeOperator::await_change() {
   handled_ = progress.revision->number;
   last_answer_ = progress.revision->failure;
   node_.reset();
-  if (progress.revision->failure.empty()) complete();
+  // The cluster may have made this revision itself, to renew an object.
+  if (progress.revision->failure.empty() &&
+      progress.revision->documents.back().content == requests_.front().request.content)
+    complete();
   if (run_.plan.has_operator) next_attempt_ = run_.world.now() + draw_up_to(prng_, 1500ms);
   for (const PrincipalId node :
        (progress.revision->nodes_in(revision::NodeStage::Removed) - removed_).members()) {
@@ -148,8 +151,10 @@ void ChangeOperator::renew_damaged() {
     };
     if (std::ranges::any_of(run_.nodes.running(), has_lost)) names.push_back(each.name);
   }
-  if (names.empty()) return;
-  ++run_.notes["apply_renewed"];
+  const bool has_failed = !run_.latest.failure.empty();
+  awaits_renewal_ = !names.empty() || run_.latest.step() != nullptr;
+  if (!has_failed && (run_.latest.step() == nullptr || run_.latest.number != giving_up_.first))
+    return;
   requests_.push_back(
       {{.content = run_.script->requests().back().content, .renews = names}, run_.document});
 }

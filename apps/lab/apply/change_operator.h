@@ -3,9 +3,8 @@
 // Plays the operator who runs `parley apply` for each file of a script, at random nodes, and
 // repeats it after a failure. It cancels or supersedes a change that a fault has blocked. As the
 // runbook says, it starts new hosts before the change, and gives the others the file afterwards.
-// With Plan::has_operator it also upgrades the user's plugins. At the end it renews every object
-// that has lost a member to a damaged disk, and waits until all nodes run the last revision and
-// vote.
+// With Plan::has_operator it also upgrades the user's plugins. At the end it repeats a renewal that
+// was abandoned, and waits until all nodes run the last revision and vote.
 #pragma once
 
 #include <deque>
@@ -24,7 +23,7 @@ class ChangeOperator {
   void give_up(bool supersedes) { giving_up_ = {run_.latest.number, supersedes}; }
   void on_crashed(PrincipalId node);
   bool is_requesting() const { return is_requesting_; }
-  bool has_work() const { return !requests_.empty(); }
+  bool has_work() const { return !requests_.empty() || awaits_renewal_; }
   /// What keeps the cluster from being complete and healthy; empty if nothing does.
   std::string unfinished() const;
 
@@ -52,6 +51,7 @@ class ChangeOperator {
   Duration next_attempt_;
   std::optional<PrincipalId> node_;  ///< Where the command runs.
   bool is_requesting_ = false;
+  bool awaits_renewal_ = false;
   std::uint64_t handled_ = 0;  ///< The number of the last revision that has completed or failed.
   std::pair<std::uint64_t, bool> giving_up_{};  ///< The revision, and whether to supersede it.
   PrincipalSet removed_;

@@ -2,6 +2,7 @@
 #include "apps/lab/cluster/cluster_tables.h"
 
 #include "apps/assembly/plugin_uses.h"
+#include "apps/control/revision/renewal.h"
 #include "apps/lab/replay/earlier_release.h"
 #include "apps/lab/world/durable_events.h"
 #include "apps/service/handover/handover_object.h"
@@ -45,6 +46,8 @@ Result<revision::Contents> ClusterTables::read(const revision::Document& documen
   }
   use_build(*contents, build);
   record_document(document, *contents);
+  contents->deployment.isolates_loss =
+      sources_.read && revision::is_repaired_by_renewal(contents->deployment, *contents->catalogue);
   return contents;
 }
 

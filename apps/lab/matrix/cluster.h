@@ -107,8 +107,8 @@ class Cluster {
   // The operator's commands. The code Configuration means that Parley refused one.
   /// `change` is empty, or "add" or "remove" and a name. Returns the members afterwards.
   virtual Result<Words> members(const std::string& object, const Words& change) = 0;
-  /// Hands the store over to the same members, without waiting for the `absent` ones.
-  virtual Status renew(const Nodes& absent) = 0;
+  /// Hands the store over to the same members.
+  virtual Status renew() = 0;
   virtual Status export_state() = 0;
   /// Imports the latest export.
   virtual Status import_state() = 0;

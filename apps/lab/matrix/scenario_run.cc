@@ -118,13 +118,10 @@ bool ScenarioRun::accept_exit(NodeIndex node) {
 
 void ScenarioRun::renew(NodeIndex damaged) {
   if (is_decided() || !is_capable_ || capabilities_.declares(PARLEY_GUARANTEE_RECOVERS)) return;
+  // Only the renewal of a Byzantine object needs an operator.
+  if (!capabilities_.declares(PARLEY_GUARANTEE_BYZANTINE)) return expect_ready({damaged});
   remark("after `parley apply --renew`");
-  // Until the cluster has a revision, the node exits instead of suspending the object.
-  const std::optional<Error> exit = cluster_.exit_of(damaged);
-  const Nodes absent = exit && exit->code == ErrorCode::Io ? Nodes{damaged} : Nodes{};
-  if (!absent.empty())
-    accept("the exit of " + node_name(damaged), cluster_.stop(damaged, Stop::Kill));
-  if (accept("apply --renew", cluster_.renew(absent)) && !absent.empty()) start(absent);
+  accept("apply --renew", cluster_.renew());
 }
 
 void ScenarioRun::sleep(Duration time) {

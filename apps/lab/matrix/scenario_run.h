@@ -52,8 +52,7 @@ class ScenarioRun {
   void stop(const Nodes& nodes, Stop how = Stop::Kill);
   /// Whether the node has ended by itself. The reason that it gave then decides the cell.
   bool accept_exit(NodeIndex node);
-  /// Repairs a member with a damaged disk as an operator would, unless the backend recovers by
-  /// itself.
+  /// Waits for the renewal that repairs a damaged member, if its backend cannot recover.
   void renew(NodeIndex damaged);
   void sleep(Duration time);
   /// For conditions that are costly to test.

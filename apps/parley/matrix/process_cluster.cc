@@ -179,11 +179,7 @@ class ProcessCluster final : public Cluster {
     return Error{ErrorCode::BadSource, "expected a list of members, found " + *output};
   }
 
-  Status renew(const Nodes& absent) override {
-    Words arguments{"apply", file_, "--renew", store_object};
-    for (const NodeIndex node : absent) arguments.push_back("--without=" + node_name(node));
-    return run(arguments);
-  }
+  Status renew() override { return run({"apply", file_, "--renew", store_object}); }
 
   Status export_state() override {
     return run({"objects", "export", file_, store_object, store_.directory / "export"});

@@ -124,9 +124,8 @@ class SimulatedStore final : public Cluster, private ClusterObserver {
     return names;
   }
 
-  Status renew(const Nodes& absent) override {
-    revision::ChangeRequest request{.content = document_, .renews = {store_object}};
-    std::ranges::transform(absent, std::back_inserter(request.without), node_name);
+  Status renew() override {
+    const revision::ChangeRequest request{.content = document_, .renews = {store_object}};
     return at_some_node(store_object, [&](const StoreCommands& node) {
       return node.apply(revision::planner_for(request));
     });

@@ -382,13 +382,15 @@ bool RecoveryGuard::lacks_sources() const {
   for (const Guarded& each : objects_) {
     // A master may rebuild its object from one member. A local master is checked instead.
     if (each.master && find(*each.master) == nullptr) return false;
-    if (each.master || each.policy != OnDataLoss::Recover) continue;
+    if (each.master || each.policy == OnDataLoss::Rejoin) continue;
     for (const auto& [peer, views] : their_members_) {
       const auto view = views.find(each.route->id);
       if (view == views.end() || !sources.contains(peer)) continue;
       const PrincipalSet& members = view->second;
-      if (!members.contains(self_) || 2 * (members & sources).size() >= members.size())
-        return false;
+      // A renewal needs an object that still commits.
+      const std::size_t needed =
+          each.policy == OnDataLoss::Refuse ? majority(members.size()) : (members.size() + 1) / 2;
+      if (!members.contains(self_) || (members & sources).size() >= needed) return false;
       lacks = true;
     }
   }

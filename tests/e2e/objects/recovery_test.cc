@@ -288,28 +288,32 @@ INSTANTIATE_TEST_SUITE_P(Backends, RejoinTest,
                          ::testing::Values("chain", "primary_backup", "vertical_paxos"),
                          [](const auto& row) { return std::string{row.param}; });
 
-TEST(RefusalTest, ABackendWithoutRecoveryRefusesAndPrintsTheProcedure) {
+TEST(RenewalTest, ABackendWithoutRecoveryRepairsAMinorityAndWaitsForAMajority) {
   Cluster cluster{"journal", "{ source = \"" + source_root() +
                                  "/apps/examples/multi_paxos/multi_paxos.mommie\" }"};
   cluster.start_all();
-  cluster.ask("r1", {"SET", "key", "acknowledged"});
-  cluster.kill_hard("r2");
-  fs::rename(cluster.data_of("r2"), cluster.folder() / "backup");
-  cluster.start("r2");
-  EXPECT_EQ(cluster.status_of("r2"), 74);
-  EXPECT_TRUE(cluster.logs("r2", "it is empty or was replaced"));
-  EXPECT_TRUE(cluster.logs("r2", "parley apply FILE --renew kv --without r2"));
+  for (const char* node : {"r1", "r2", "r3"}) cluster.ask(node, {"SET", "key", "acknowledged"});
+  cluster.stop_all();
 
-  // Damage that the node finds itself changes nothing on its disk.
-  cluster.roll_back("r2");
+  // Two volumes are not mounted. Their directories are still accepted afterwards.
+  for (const char* node : {"r2", "r3"}) fs::rename(cluster.data_of(node), cluster.folder() / node);
+  for (const char* node : {"r1", "r2", "r3"}) cluster.start(node);
+  ASSERT_TRUE(cluster.logs("r1", "cannot be renewed yet"));
+  for (const char* node : {"r2", "r3"}) {
+    EXPECT_EQ(cluster.get(node, "/readyz").status, 503);
+    cluster.kill_hard(node);
+    fs::remove_all(cluster.data_of(node));
+    fs::rename(cluster.folder() / node, cluster.data_of(node));
+  }
+  for (const char* node : {"r2", "r3"}) cluster.start(node);
+  EXPECT_EQ(cluster.ask("r2", {"GET", "key"}).text, "acknowledged");
+
+  cluster.kill_hard("r2");
   cluster.flip_bit("r2", "parley journal");
   cluster.start("r2");
-  EXPECT_EQ(cluster.status_of("r2"), 74);
-  EXPECT_FALSE(fs::exists(cluster.data_of("r2") / "damaged"));
-
-  // The first step of the procedure.
-  cluster.roll_back("r2");
-  cluster.start("r2");
+  ASSERT_TRUE(cluster.logs("r2", "revision 1 is applied"));
+  EXPECT_TRUE(fs::exists(cluster.data_of("r2") / "damaged"));
+  cluster.kill_hard("r1");
   EXPECT_EQ(cluster.ask("r2", {"GET", "key"}).text, "acknowledged");
 }
 

@@ -67,6 +67,7 @@ TEST(NodeCoverageTest, AllWorkloadsTogetherPassAndReachEveryMark) {
   for (const FaultClass fault : {FailingDisk, OneWayLink, BitRot, DivergedReplica})
     run_seeds({"node/three"}, lasting(fault), fault == FailingDisk ? 24 : 8, report);
   run_seeds({"apply/program"}, lasting(Wiped), 2, report);
+  run_seeds({"apply/program", "apply/program"}, lasting(Wiped), 6, report);
   run_seeds({"node/three", "node/chain", "node/replaced", "node/three"}, plan, 12, report);
   plan.swarm = false;
   plan.faults = {{.fault = FailingDisk, .every_ticks = 1'000},

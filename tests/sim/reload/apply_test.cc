@@ -118,7 +118,7 @@ TEST(ApplySimulationTest, NodesKeepTheirOwnPathsAndSettings) {
 
 TEST(ApplySimulationTest, AMemberOfAProgramThatLosesItsDiskIsRenewed) {
   EXPECT_TRUE(run_seeds({"multi_paxos", "program"}, aimed({FaultClass::Wiped}), 4)
-                  .notes.contains("apply_renewed"));
+                  .notes.contains("node_renewal_begun"));
 }
 
 TEST(ApplySimulationTest, AByzantineReplicaCannotChangeTheCopy) {

@@ -1,0 +1,115 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/control/revision/renewal.h"
+
+#include "apps/control/revision/differences.h"
+#include "apps/control/revision/revision_control.h"
+#include "apps/service/coverage_mark.h"
+#include "core/kernel/recovery/guard.h"
+
+namespace parley::revision {
+namespace {
+
+/// The intact voters take turns, so that rival proposals are rare.
+constexpr Duration renewal_turn = 2s;
+
+PrincipalSet nodes_listing(const Survey& survey, std::vector<InstanceId> LocalFacts::*list,
+                           InstanceId object) {
+  PrincipalSet nodes;
+  for (const auto& [node, facts] : survey.local) {
+    if (std::ranges::count(facts.*list, object) > 0) nodes.insert(node);
+  }
+  return nodes;
+}
+
+Result<ChangePlan> plan_renewal(const Revision& current, const Survey& survey,
+                                const DocumentReader& read) {
+  const auto refuse = [](std::string why) { return Error{ErrorCode::Unavailable, std::move(why)}; };
+  if (current.step() != nullptr) return ChangePlan{.next = current, .is_new = false};
+  // The last document would bring back what an operator has cancelled.
+  if (!current.failure.empty()) return refuse("the last change did not finish");
+  PrincipalSet silent = current.present();
+  for (const auto& [node, facts] : survey.local) silent.erase(node);
+  if (!silent.empty())
+    return refuse(current.names_of(silent) + " must run this release, and answer");
+  ChangeRequest request;
+  for (const InstanceRecord& each : current.instances) {
+    const auto facts = survey.objects.find(each.id);
+    if (facts == survey.objects.end() || nodes_listing(survey, &LocalFacts::lost, each.id).empty())
+      continue;
+    if (facts->second.members != each.members)
+      return refuse("the members of " + each.name + " differ from those of the applied file");
+    const PrincipalSet intact =
+        each.members - nodes_listing(survey, &LocalFacts::suspended, each.id);
+    if (intact.size() < majority(each.members.size()))
+      return refuse(each.name + " has no intact majority");
+    request.renews.push_back(each.name);
+  }
+  if (request.renews.empty()) return ChangePlan{.next = current, .is_new = false};
+  return plan_document(current, current.documents.back(), request, survey, read);
+}
+
+}  // namespace
+
+bool is_repaired_by_renewal(const Deployment& deployment, const Catalogue& catalogue) {
+  bool is_needed = false;
+  for (const ObjectEntry& entry : deployment.objects) {
+    const DefinedObject object{entry, catalogue};
+    if (entry.is_byzantine() || object.capabilities().declares(PARLEY_GUARANTEE_RECOVERS)) continue;
+    if (!object.immovable_because().empty()) return false;
+    is_needed = true;
+  }
+  return is_needed;
+}
+
+std::vector<InstanceId> lost_objects(const Node& kernel) {
+  std::vector<InstanceId> lost;
+  const RecoveryGuard* const guard = kernel.recovery_guard();
+  for (const ObjectEntry& object : kernel.tables().deployment.objects) {
+    if (guard != nullptr && guard->has_lost(object.instance)) lost.push_back(object.instance);
+  }
+  return lost;
+}
+
+Renewal::Renewal(NodeEnvironment& environment, RevisionControl& revisions)
+    : environment_(environment), revisions_(revisions) {}
+
+void Renewal::poll() {
+  Reconciler& reconciler = revisions_.reconciler();
+  // Before the first apply, nodes exchange reports only during a watch.
+  if (!lost_objects(environment_.kernel()).empty()) return reconciler.watch();
+  const Deployment& deployment = environment_.tables().deployment;
+  const SharedRevision& current = reconciler.revision();
+  const Survey survey = reconciler.last_survey();
+  PrincipalSet damaged;
+  for (const ObjectEntry& object : deployment.objects) {
+    // A Byzantine replica must not be able to cause handovers.
+    if (!object.is_byzantine())
+      damaged |= nodes_listing(survey, &LocalFacts::lost, object.instance) & object.hosts();
+  }
+  if (damaged.empty() || (current != nullptr && current->step() != nullptr)) return due_at_.reset();
+  const PrincipalSet voters =
+      current != nullptr ? current->voters : preferred_voters(deployment, survey.objects, {});
+  const std::vector<PrincipalId> order = (voters - damaged).members();
+  const auto place = std::ranges::find(order, environment_.self());
+  if (place == order.end() || is_requesting_) return;
+  if (!due_at_) due_at_ = environment_.now() + (place - order.begin() + 1) * renewal_turn;
+  if (environment_.now() < *due_at_) return;
+  is_requesting_ = true;
+  revisions_.request(plan_renewal, true, std::bind_front(&Renewal::on_planned, this));
+}
+
+void Renewal::on_planned(const Result<ChangePlan>& plan) {
+  is_requesting_ = false;
+  due_at_.reset();
+  if (plan && plan->is_new) {
+    logged_.clear();
+    environment_.mark(CoverageMark::RenewalBegun);
+    environment_.log(LogLevel::Warning, "revision " + std::to_string(plan->next.number) +
+                                            " renews the objects in which a member has lost data");
+  } else if (!plan && std::exchange(logged_, plan.error().message) != plan.error().message) {
+    environment_.log_with_data("a member has lost data, and its object cannot be renewed yet",
+                               ": " + logged_);
+  }
+}
+
+}  // namespace parley::revision
