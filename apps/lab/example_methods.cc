@@ -15,13 +15,4 @@ ExampleMethods examples_of(const Object& object) {
   return examples;
 }
 
-std::string numbered(std::string words, std::size_t number) {
-  constexpr std::string_view mark = "{n}";
-  const std::string count = std::to_string(number);
-  for (std::size_t at = words.find(mark); at != std::string::npos; at = words.find(mark)) {
-    words.replace(at, mark.size(), count);
-  }
-  return words;
-}
-
 }  // namespace parley

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/text/numbered.h"
 #include "core/api/object.h"
 
 namespace parley {
@@ -19,8 +20,5 @@ struct ExampleMethods {
 };
 
 ExampleMethods examples_of(const Object& object);
-
-/// The words with `number` in place of each "{n}".
-std::string numbered(std::string words, std::size_t number);
 
 }  // namespace parley

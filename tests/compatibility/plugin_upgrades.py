@@ -260,6 +260,13 @@ class UpgradeTest(HostsTest):
         self.assertIn("to keep its type", hosts.apply(0, status=78))
         hosts.restart(*NODES)
         self.push(212)
+        hosts.kill(0)
+        for record in hosts.home(0).glob("data/r0/[0-9]*.code"):
+            record.write_bytes(record.read_bytes()[:-1])
+        self.expect_refusal(0, "cannot tell which code wrote the log")
+
+    def expect_refusal(self, index: int, reason: str) -> None:
+        self.assertIn(reason, self.hosts.parley(index, "run", "--node", f"r{index}", status=78))
 
     def test_a_transition_that_has_fired_for_statements_cannot_be_renamed(self) -> None:
         source = COUNTER.replace("ROLE", "RECORD Ping { Nat number; }\nROLE").replace(
@@ -308,10 +315,56 @@ class UpgradeTest(HostsTest):
         add_one("meter")(hosts, 2)
         wait_until("the warning", lambda: "condition plugin_not_applied" in hosts.log(0))
         self.assertIn("rejects a snapshot of the running", hosts.parley(0, "plan", status=78))
+        hosts.install_meter(NODES, "-DFORGETS")
+        self.assertIn("restores an empty state", hosts.parley(0, "plan", status=78))
         for index in NODES:
             (hosts.home(index) / "plugins/meter.so").unlink()
         hosts.restart(*NODES)
         add_one("meter")(hosts, 3)
+        hosts.parley(1, "reload")
+        hosts.parley(1, "apply", "--cancel")
+
+        hosts.kill(1)
+        hosts.install_meter([1], "-DFACTOR=2")
+        kept = hosts.home(1) / "data/r1/plugins.kept"
+        for record in [kept / "versions", *kept.glob("*.pin")]:
+            intact = record.read_bytes()
+            record.write_bytes(intact[:-1])
+            self.expect_refusal(1, "its record is damaged")
+            record.write_bytes(intact)
+        shutil.rmtree(kept)
+        self.expect_refusal(1, "its log was written by meter 1.0.0 (sha256:")
+
+    def test_a_host_with_its_own_build_recovers_only_with_that_build(self) -> None:
+        hosts = self.hosts
+        hosts.tables, hosts.served = table("meter", "'meter'"), ["meter"]
+        for index in NODES:
+            hosts.install_meter([index], f"-Wl,--build-id=0x0{index}")
+        hosts.begin()
+        add_one("meter")(hosts, 1)
+        for index in NODES:
+            hosts.expect(index, "PARLEY.CALL meter read", "total 1.")
+        hosts.restart(*NODES)
+        add_one("meter")(hosts, 2)
+        hosts.install_meter([2], "-DFACTOR=2")
+        hosts.restart(2, wipes=True)
+        wait_until("the refusal", lambda: "the peers run another build" in hosts.log(2))
+        hosts.install_meter([2], "-Wl,--build-id=0x02")
+        hosts.restart(2)
+        hosts.expect(2, "PARLEY.CALL meter read", "total 2.")
+
+    def test_a_kept_build_finds_the_libraries_beside_its_plugin_folder(self) -> None:
+        hosts = self.hosts
+        hosts.tables, hosts.served = table("meter", "'meter'"), ["meter"]
+        run("cc", "-shared", "-xc", "/dev/null", "-o", hosts.folder / "libempty.so")
+        linking = [f"-L{hosts.folder}", "-Wl,--no-as-needed,-rpath,$ORIGIN/../..", "-lempty"]
+        hosts.install_meter(NODES, *linking)
+        hosts.begin()
+        add_one("meter")(hosts, 1)
+        hosts.kill(1)
+        hosts.install_meter([1], "-DFACTOR=2", *linking)
+        hosts.start(1)
+        add_one("meter")(hosts, 2)
 
     def test_a_suspended_object_resumes_on_a_compatible_fix(self) -> None:
         hosts = self.hosts
@@ -332,6 +385,8 @@ class UpgradeTest(HostsTest):
         wait_until("a majority has suspended the object", supervise)
         hosts.install_meter(NODES, "-DFIXED")
         self.assertIn("must declare", hosts.apply(0, status=78))
+        hosts.install_meter(NODES, "-DFIXED", "-DCOMPATIBLE")
+        self.assertIn("under a new version", hosts.apply(0, status=78))
         hosts.install_meter(NODES, "-DFIXED", "-DVERSION=2", "-DCOMPATIBLE")
         hosts.apply(0)
         add_one("meter")(hosts, 2)

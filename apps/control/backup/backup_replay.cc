@@ -85,8 +85,9 @@ std::optional<RestoredState> BackupReplay::replay(BackupSeries& series, std::uin
 }
 
 Error BackupReplay::other_code(const BackupSeries& series) const {
-  std::string message = "at that time the object ran " + describe_code(series.origin.code) +
-                        ", and the deployment has " + describe_code(code_) +
+  std::string message = "at that time the object ran " +
+                        describe_beside(series.origin.code, code_) + ", and the deployment has " +
+                        describe_beside(code_, series.origin.code) +
                         "; restore with --output and a deployment file that has the earlier code "
                         "and another data_dir, and import the result";
   if (!series.archives.empty())
@@ -161,7 +162,7 @@ void BackupReplay::verify(BackupSeries& series) const {
 
 BackupReplay replay_for(const Tables& tables, const ObjectEntry& object) {
   const Plugin& plugin = *tables.plugins_of(object).find(PARLEY_KIND_OBJECT, object.object.name);
-  return {*tables.initial_state(object.instance), code_of(tables, object),
+  return {*tables.initial_state(object.instance), built_code_of(tables, object),
           (plugin.descriptor->guarantees & PARLEY_GUARANTEE_CANONICAL) != 0};
 }
 

@@ -23,6 +23,7 @@ class BackupReplay {
   BackupReplay(const Object& initial, ObjectCode code, bool is_canonical)
       : initial_(initial), code_(std::move(code)), is_canonical_(is_canonical) {}
 
+  const ObjectCode& code() const { return code_; }
   bool can_replay(const BackupSeries& series) const {
     return are_compatible(series.origin.code, code_);
   }

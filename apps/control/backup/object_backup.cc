@@ -157,7 +157,7 @@ Result<BackupOrigin> ObjectBackup::origin_of(const BackupSource& source,
   }
   const RecoveryGuard* const guard = kernel.recovery_guard();
   return BackupOrigin{.deployment = tables.deployment.name,
-                      .code = code_of(tables, *source.entry),
+                      .code = built_code_of(tables, *source.entry),
                       .identity = std::move(identity),
                       .instance = source.instance,
                       .history = history_id_on(kernel, source.instance),

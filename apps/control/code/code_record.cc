@@ -74,16 +74,17 @@ Status check_recorded_code(const FilePath& directory, const Tables& tables,
     return {};
   }
   const ObjectCode& written = record->at(object.storage_name());
-  return are_compatible(written, code_of(tables, object))
+  return are_compatible(written, built_code_of(tables, object))
              ? Status{}
              : other_code_error(tables, object, written);
 }
 
 Error other_code_error(const Tables& tables, const ObjectEntry& object, const ObjectCode& written) {
+  const ObjectCode own = built_code_of(tables, object);
   return {
       ErrorCode::Configuration,
-      "object " + object.name + ": its log was written by " + describe_code(written) +
-          ", and this node has " + describe_code(code_of(tables, object)) +
+      "object " + object.name + ": its log was written by " + describe_beside(written, own) +
+          ", and this node has " + describe_beside(own, written) +
           ", which could give the entries another meaning. Restore the plugin and its "
           "settings; the data is unchanged.\n" +
           how_to_change_code(tables, object) +

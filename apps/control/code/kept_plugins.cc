@@ -17,6 +17,8 @@ using revision::PluginPin;
 using revision::PluginPins;
 
 constexpr const char* kept_versions_file = "versions";
+/// Stands for the pin in a damaged record. No build has it, so the node refuses to guess.
+constexpr const char* damaged_pin = "(its record is damaged)";
 
 std::string kept_name(std::string key, const std::string& pin, const char* extension) {
   std::ranges::replace(key, ' ', '.');
@@ -51,6 +53,15 @@ std::optional<PluginPins> KeptPlugins::versions() const {
   for (const FilePath& directory : directories_) {
     auto found = revision::read_checked_record<PluginPins>(directory / folder / kept_versions_file);
     if (found) return found;
+    if (!(directory / folder / kept_versions_file).is_file()) continue;
+    PluginPins unknown;
+    for (const FilePath& file : (directory / folder).readable_entries()) {
+      std::string key = file.filename();
+      if (!key.ends_with(".pin")) continue;
+      key[key.find('.')] = ' ';
+      unknown[key.substr(0, key.find('.'))] = damaged_pin;
+    }
+    return unknown;
   }
   return std::nullopt;
 }
@@ -61,7 +72,7 @@ PluginPins KeptPlugins::pins_for(const revision::Document& document,
   if (pins.contains(revision::all_pinned)) return pins;
   for (const auto& [key, version] : versions().value_or(PluginPins{})) {
     const auto file = offered.find(key);
-    if (file == offered.end() || !file->second.is_usable ||
+    if (version == damaged_pin || file == offered.end() || !file->second.is_usable ||
         PluginPin::parse(file->second.pin).version == version)
       pins.emplace(key, version);
   }
@@ -72,6 +83,7 @@ std::string KeptPlugins::taken_for(const std::string& key, const std::string& pi
   for (const FilePath& directory : directories_) {
     const FilePath file = directory / folder / kept_name(key, pin, "pin");
     if (auto taken = revision::read_checked_record<std::string>(file)) return *taken;
+    if (file.is_file()) return damaged_pin;
   }
   return pin;
 }
@@ -112,7 +124,7 @@ Result<FilePath> KeptPlugins::choose(const std::string& key, const std::string& 
     if (copy->is_usable) return own != nullptr && own->pin == copy->pin ? FilePath{} : file;
     source = copy->source;
   }
-  if (own == nullptr) return missing_build(key, wanted, installed);
+  if (own == nullptr || taken == damaged_pin) return missing_build(key, wanted, installed);
   const PluginPin local = PluginPin::parse(own->pin);
   if (wanted.digest.empty()) {
     // Release 0.3.0 gave its own version to what it compiled.

@@ -5,11 +5,20 @@
 #include <set>
 #include <sstream>
 
+#include "apps/assembly/plugin_uses.h"
+#include "apps/control/revision/plugin_pin.h"
 #include "core/base/overloaded.h"
 #include "core/text/text.h"
 
 namespace parley {
 namespace {
+
+/// The build is stored as the name of a setting without a value, which release 0.3.0 ignores.
+constexpr std::string_view build_prefix = "sha256:";
+
+revision::PluginPin pin_of_code(const ObjectCode& code) {
+  return revision::PluginPin::parse(revision::pin_of(code.version, code.build));
+}
 
 /// These texts are stored and compared, so they must stay the same in every release.
 std::string setting_text(const Tables& tables, const ConfigValue& value) {
@@ -61,7 +70,16 @@ ObjectCode code_of(const Tables& tables, const ObjectEntry& object) {
   return code;
 }
 
+ObjectCode built_code_of(const Tables& tables, const ObjectEntry& object) {
+  ObjectCode code = code_of(tables, object);
+  code.build = build_in(tables.plugins_of(object), PARLEY_KIND_OBJECT, object.object.name);
+  return code;
+}
+
 bool are_compatible(const ObjectCode& left, const ObjectCode& right) {
+  // The version of a compiled source is a digest already.
+  const bool is_identified = left.is_built_in() || left.version.starts_with("source-");
+  if (!is_identified && pin_of_code(left).is_rebuild_of(pin_of_code(right))) return false;
   const std::set versions{left.version, left.compatible_version};
   return left.plugin == right.plugin &&
          (versions.contains(right.version) || versions.contains(right.compatible_version)) &&
@@ -76,6 +94,13 @@ std::string describe_code(const ObjectCode& code) {
   }
   const std::string version = code.version == code.plugin ? "" : ' ' + code.version;
   return printable(code.plugin + version + settings + (settings.empty() ? "" : ")"));
+}
+
+std::string describe_beside(const ObjectCode& code, const ObjectCode& other) {
+  ObjectCode shown = code;
+  if (pin_of_code(code).is_rebuild_of(pin_of_code(other)))
+    shown.version = pin_of_code(code).describe();
+  return describe_code(shown);
 }
 
 std::string how_to_change_code(const Tables& tables, const ObjectEntry& object) {
@@ -95,8 +120,10 @@ void write_code(Writer& out, const ObjectCode& code) {
   out.text(code.plugin);
   out.text(code.version);
   out.text(code.compatible_version);
-  out.varint(code.settings.size());
-  for (const auto& [name, value] : code.settings) {
+  std::map<std::string, std::string> settings = code.settings;
+  if (!code.build.empty()) settings[code.build];
+  out.varint(settings.size());
+  for (const auto& [name, value] : settings) {
     out.text(name);
     out.text(value);
   }
@@ -107,6 +134,7 @@ ObjectCode read_code(Reader& in) {
   for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
     const std::string name{in.text()};
     code.settings[name] = in.text();
+    if (name.starts_with(build_prefix)) code.build = code.settings.extract(name).key();
   }
   return code;
 }

@@ -19,6 +19,8 @@ struct ObjectCode {
   /// The values as text. A string may be a secret, and appears as a digest. The value is empty if
   /// the plugin declares that the setting affects no state and no result.
   std::map<std::string, std::string> settings{};
+  /// As Plugin::build. It is empty unless `built_code_of` has made the code.
+  std::string build{};
 
   /// Whether the code follows the cluster version, as Parley's own objects do.
   bool is_built_in() const { return compatible_version == every_parley_release; }
@@ -26,12 +28,17 @@ struct ObjectCode {
 };
 
 ObjectCode code_of(const Tables& tables, const ObjectEntry& object);
+/// The same with the plugin's build, for the records of what wrote a log or a backup.
+ObjectCode built_code_of(const Tables& tables, const ObjectEntry& object);
 
-/// Whether both give every log entry the same meaning. A declaration of either one counts.
+/// Whether both give every log entry the same meaning. A declaration of either one counts, but
+/// never for two known builds of one version: it may be left over from an earlier edit.
 bool are_compatible(const ObjectCode& left, const ObjectCode& right);
 
 /// For example "tally 1.0.0 (limit = 1000)".
 std::string describe_code(const ObjectCode& code);
+/// The same, with the digest if `other` is another build of the same version.
+std::string describe_beside(const ObjectCode& code, const ObjectCode& other);
 
 /// The steps that change the code of the object, for messages.
 std::string how_to_change_code(const Tables& tables, const ObjectEntry& object);

@@ -67,18 +67,21 @@ Status ObjectCodes::claim(Replica& replica, bool has_data) {
   if (!has_data || (guarantees & PARLEY_GUARANTEE_PARTITIONS) != 0)
     record_.erase(object.storage_name());
   const auto written = record_.find(object.storage_name());
+  const ObjectCode built = built_code_of(tables_, object);
+  // Release 0.3.0 recorded no build, so the node can only take its own for that one.
+  if (written != record_.end() && written->second == replica.code) written->second = built;
   replica.is_new = !has_data || (is_observed && written == record_.end());
   replica.has_checkpoint = is_marked_frozen(directory_, object.storage_name());
   // An upgrade that turns out to be compatible also ends the freeze.
   replica.unfreezes =
-      replica.has_checkpoint && written != record_.end() && written->second != replica.code;
-  if (written != record_.end() && !are_compatible(written->second, replica.code)) {
+      replica.has_checkpoint && written != record_.end() && written->second != built;
+  if (written != record_.end() && !are_compatible(written->second, built)) {
     if (!replica.has_checkpoint || !is_observed)
       return other_code_error(tables_, object, written->second);
     replica.claim = Claim::Unverified;
   } else if (!is_observed || replica.code.is_built_in()) {
-    record_[object.storage_name()] = replica.code;
-  } else if (written == record_.end() || written->second != replica.code) {
+    record_[object.storage_name()] = built;
+  } else if (written == record_.end() || written->second != built) {
     replica.claim = Claim::Unrecorded;
   }
   return {};
@@ -95,7 +98,7 @@ void ObjectCodes::start() {
 
 void ObjectCodes::record(Replica& replica) {
   if (std::exchange(replica.claim, Claim::Settled) == Claim::Settled) return;
-  record_[entry_of(replica).storage_name()] = replica.code;
+  record_[entry_of(replica).storage_name()] = built_code_of(tables_, entry_of(replica));
   if (const Status stored = write_code_record(directory_, record_); !stored)
     environment_.shut_down(stored.error());
 }
@@ -107,6 +110,10 @@ void ObjectCodes::refuse(const Replica& replica, const ObjectCode& written) {
 
 void ObjectCodes::on_peer_greeted(PrincipalId peer, ByteView extensions) {
   peers_.on_announcement(peer, extensions);
+  bool has_news = false;
+  for (const Replica& replica : replicas_)
+    has_news = peers_.remember_build(peer, replica.id, replica.is_new) || has_news;
+  if (has_news) environment_.greeter().set_extensions(announcement());
 }
 
 bool ObjectCodes::admit(const Arrived& arrived) {
@@ -166,6 +173,11 @@ bool ObjectCodes::would_replay_other_build(Replica& replica, PrincipalId peer) {
   replica.other_build = "the peers run another build of " + describe_code(replica.code);
   KeptPlugins{{environment_.directory()}}.forget(
       plugin_key(PARLEY_KIND_OBJECT, replica.code.plugin), replica.code.version);
+  if (const auto own = record_.find(entry_of(replica).storage_name()); own != record_.end()) {
+    own->second.build.clear();  // The next start must accept the peer's.
+    if (const Status stored = write_code_record(directory_, record_); !stored)
+      environment_.shut_down(stored.error());
+  }
   environment_.log(LogLevel::Error, "object " + entry_of(replica).name +
                                         " fetches no log, because " + replica.other_build +
                                         "; copy the folder " + KeptPlugins::folder +

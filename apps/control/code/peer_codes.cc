@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/code/peer_codes.h"
+#include "apps/control/revision/checked_record.h"
 #include "apps/control/revision/plugin_pin.h"
+#include "core/kernel/recovery/guard.h"
 
 namespace parley {
 namespace {
@@ -8,6 +10,13 @@ namespace {
 constexpr std::size_t peer_description_size_max = 400;
 constexpr std::size_t announced_pins_max = 64;  ///< A hello has at most 64 KiB.
 constexpr std::uint16_t pin_entry_bit = 0x8000;
+constexpr std::size_t remembered_pins_max = 128;
+constexpr std::size_t remembered_pin_size_max = 200;
+constexpr const char* peer_builds_file = "peers.builds";
+
+bool is_rebuilt_pin(const std::string& pin, const std::string& other) {
+  return revision::PluginPin::parse(pin).is_rebuild_of(revision::PluginPin::parse(other));
+}
 
 ObjectCode built_in_code(const std::string& plugin) {
   return {plugin, "(built in)", every_parley_release};
@@ -30,6 +39,10 @@ ByteView after_codes(ByteView extensions) {
 
 PeerCodes::PeerCodes(NodeEnvironment& environment) : environment_(environment) {
   follow_tables();
+  if (own_pins_.empty()) return;
+  remembered_ = revision::read_checked_record<decltype(remembered_)>(environment.directory() /
+                                                                     peer_builds_file)
+                    .value_or(decltype(remembered_){});
 }
 
 bool PeerCodes::follow_tables() {
@@ -55,7 +68,9 @@ Bytes PeerCodes::announcement(const std::set<InstanceId>& established) const {
   for (const auto& [instance, pin] : own_pins_) {
     out.u16(instance.value | pin_entry_bit);
     out.flag(false);
-    write_code(out, {.plugin = established.contains(instance) ? "" : "new", .version = pin});
+    ObjectCode entry{.plugin = established.contains(instance) ? "" : "new", .version = pin};
+    if (remembered_.contains(instance)) entry.settings = remembered_.at(instance);
+    write_code(out, entry);
   }
   for (const auto& [instance, code] : own_) {
     const bool is_implied = is_implied_code(code);
@@ -79,14 +94,44 @@ void PeerCodes::on_announcement(PrincipalId peer, ByteView extensions) {
     const auto code = in.flag() ? std::nullopt : std::optional{read_code(in)};
     if (instance.value <= instance_number_max) theirs_[{peer, instance}] = code;
     const InstanceId pinned{static_cast<std::uint16_t>(instance.value ^ pin_entry_bit)};
-    if (code && pinned.value <= instance_number_max)
-      (code->plugin.empty() ? their_pins_ : new_pins_)[{peer, pinned}] = code->version;
+    if (!code || pinned.value > instance_number_max) continue;
+    (code->plugin.empty() ? their_pins_ : new_pins_)[{peer, pinned}] = code->version;
+    const auto own = code->settings.find(environment_.name(self_));
+    remembered_by_[{peer, pinned}] = own == code->settings.end() ? "" : own->second;
   }
   for (const ObjectEntry& object : tables_.deployment.objects) {
     if (!extensions.empty() && !in.ok())
       theirs_[{peer, object.instance}] = ObjectCode{"unknown", "code"};
     compare(peer, object);
   }
+}
+
+bool PeerCodes::remember_build(PrincipalId peer, InstanceId object, bool is_founding) {
+  const bool is_established = their_pins_.contains({peer, object});
+  const auto& pins = is_established ? their_pins_ : new_pins_;
+  if (!own_pins_.contains(object) || !pins.contains({peer, object})) return false;
+  const std::string& pin = pins.at({peer, object});
+  const std::string name = environment_.name(peer);
+  auto& builds = remembered_[object];
+  const bool is_known = builds.contains(name);
+  const auto is_other = [&](const auto& each) {
+    return is_rebuilt_pin(each.second, own_pins_.at(object));
+  };
+  // An empty peer may have a rebuilt file, unless this node has never met it.
+  const bool is_first = !is_known && (is_founding || std::ranges::any_of(builds, is_other));
+  if ((!is_established && !is_first) || (is_known && builds.at(name) == pin)) return false;
+  std::erase_if(remembered_, [&](const auto& each) { return !own_pins_.contains(each.first); });
+  std::size_t count = 0;
+  for (const auto& [instance, others] : remembered_) count += others.size();
+  if (pin.size() > remembered_pin_size_max || (!is_known && count >= remembered_pins_max))
+    return false;
+  builds[name] = pin;
+  // Without the record, a peer that loses its disk only has to be given this node's build.
+  if (std::ranges::any_of(builds, is_other) || is_known)
+    static_cast<void>(
+        revision::write_checked_record(environment_.directory() / peer_builds_file, remembered_)
+            .ok());
+  return true;
 }
 
 void PeerCodes::compare(PrincipalId peer, const ObjectEntry& object) {
@@ -114,10 +159,16 @@ bool PeerCodes::has_other_build(PrincipalId peer, InstanceId object) const {
   if (!is_established) pins.insert(new_pins_.begin(), new_pins_.end());
   std::erase_if(pins, [&](const auto& each) { return each.first.second != object; });
   const std::string& theirs = pins.at({peer, object});
-  const auto own = revision::PluginPin::parse(own_pins_.at(object));
-  const auto other = revision::PluginPin::parse(theirs);
-  return own.version == other.version && own.platform == other.platform &&
-         own.digest != other.digest && (is_established || pins.size() >= 2) &&
+  const std::string& own = own_pins_.at(object);
+  if (!is_rebuilt_pin(own, theirs)) return false;
+  const RecoveryGuard* const guard = environment_.kernel().recovery_guard();
+  const std::string& earlier = remembered_by_.at({peer, object});
+  if (is_established && guard != nullptr &&
+      (guard->loss() || guard->has_unrepaired_loss() || is_rebuilt_pin(own, earlier))) {
+    return own != earlier &&
+           std::ranges::none_of(pins, [&](const auto& each) { return each.second == own; });
+  }
+  return (is_established || pins.size() >= 2) &&
          std::ranges::all_of(pins, [&](const auto& each) { return each.second == theirs; });
 }
 

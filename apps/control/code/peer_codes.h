@@ -6,7 +6,8 @@
 //
 //   extensions = objects:varint { instance:u16 is_built_in:flag [code] }
 //
-// An entry whose number has the highest bit set has the pin of a user's plugin as its version.
+// An entry whose number has the highest bit set has the pin of a user's plugin as its version, and
+// the remembered builds of other nodes as its settings.
 // The identity of the cluster follows (revision/cluster_identity.h).
 #pragma once
 
@@ -33,6 +34,10 @@ class PeerCodes {
   Bytes announcement(const std::set<InstanceId>& established) const;
   /// Updates what is known of the peer, and logs each difference. Accepts any bytes.
   void on_announcement(PrincipalId peer, ByteView extensions);
+  /// Where hosts have builds of their own, it records the peer's in the file `peers.builds`. After
+  /// a loss, that peer then learns whether its file is still the one that it ran. Returns whether
+  /// the announcement has changed.
+  bool remember_build(PrincipalId peer, InstanceId object, bool is_founding);
 
   /// How the peer's code differs; null if it does not, or is unknown.
   const std::string* difference(PrincipalId peer, InstanceId object) const;
@@ -55,6 +60,9 @@ class PeerCodes {
   std::map<InstanceId, std::string> own_pins_;
   std::map<std::pair<PrincipalId, InstanceId>, std::string> their_pins_;
   decltype(their_pins_) new_pins_;  ///< Of builds that have not used their logs yet.
+  /// The pins of peers, by object and by the peer's name.
+  std::map<InstanceId, std::map<std::string, std::string>> remembered_;
+  decltype(their_pins_) remembered_by_;  ///< What each peer remembers of this node.
   PrincipalSet announced_;
   PrincipalSet outdated_;
   std::map<std::pair<PrincipalId, InstanceId>, std::string> differences_;

@@ -46,6 +46,17 @@ std::optional<LogWriters> read_writers(const FilePath& directory, InstanceId ins
   return revision::read_checked_record<LogWriters>(writers_file(directory, instance));
 }
 
+/// Only a log of an earlier release may be replayed without a record of its writer.
+Status check_writers_intact(const FilePath& directory, InstanceId instance, const Recovered& log) {
+  const FilePath file = writers_file(directory, instance);
+  if (last_of(log).value == 0 || !file.is_file() || read_writers(directory, instance)) return {};
+  return Error{
+      ErrorCode::Configuration,
+      file.string() +
+          " is damaged or unreadable, so the node cannot tell which code wrote the log. If the "
+          "sources, constants and plugins are those that it last ran, remove the file"};
+}
+
 /// A backend with a `program_digest` is checked against cluster.toml, which knows of SUCCEEDS.
 std::uint64_t code_of_backend(const ObjectEntry& object) {
   const bool is_recorded = !object.source_digest.empty() && object.program_digest.empty();
@@ -119,6 +130,8 @@ Status ProgramCodes::prepare(const Tables& next, std::map<InstanceId, Recovered>
 }
 
 Status ProgramCodes::claim(const ObjectEntry& object, const Recovered& log) {
+  if (Status intact = check_writers_intact(environment_.directory(), object.instance, log); !intact)
+    return intact;
   const std::uint64_t code = code_of_backend(object);
   const std::optional<LogWriters> found = read_writers(environment_.directory(), object.instance);
   if (found && found->latest.code != code && last_of(log).value > 0)
@@ -132,6 +145,8 @@ Status ProgramCodes::claim(const ObjectEntry& object, const Recovered& log) {
 Status ProgramCodes::claim(const Tables& next, const ProgramEntry& program, Recovered& log,
                            bool is_running) {
   const InstanceId id = program.instance;
+  if (Status intact = check_writers_intact(environment_.directory(), id, log); !intact)
+    return intact;
   const std::optional<LogWriters> found = read_writers(environment_.directory(), id);
   LogWriters writers{.latest = {next.instance(id)->code, to_bytes(program.document)}};
   if (found && last_of(log).value > 0) {

@@ -137,9 +137,18 @@ PluginPins RolloutPlanner::pins() const {
   return pins;
 }
 
-/// Until the first apply, each node runs the files of its own host.
 std::vector<std::string> RolloutPlanner::warnings() const {
   std::vector<std::string> lines;
+  for (const auto& [node, facts] : survey_.local) {
+    for (const std::string& key : facts.unapplied_plugins) {
+      if (!running_.plugins.contains(key) || !wanted_.plugins.contains(key) ||
+          running_.plugins.at(key) != wanted_.plugins.at(key))
+        continue;
+      lines.push_back(current_.names_of({node}) + " does not run its file of " + key +
+                      "; to upgrade to that file, copy it to every host, and apply on that node");
+    }
+  }
+  // Until the first apply, each node runs the files of its own host.
   if (current_.number > 0) return lines;
   for (const ProgramEntry& program : running_.deployment.programs) {
     std::set<std::uint64_t> codes;

@@ -72,14 +72,18 @@ std::string replay_obstacle(const DefinedObject& was, const DefinedObject& now) 
   };
   const auto code = [&](const PluginPin& pin, const DefinedObject& object) {
     const std::string compatible = declared(object);
-    return ObjectCode{type.name, pin.version, compatible.empty() ? pin.version : compatible};
+    return ObjectCode{type.name,
+                      pin.version,
+                      compatible.empty() ? pin.version : compatible,
+                      {},
+                      build_in(object.catalogue, PARLEY_KIND_OBJECT, type.name)};
   };
   // An unchanged version is no declaration.
   if ((before.version != after.version || !declared(now).empty()) &&
       are_compatible(code(before, was), code(after, now)))
     return {};
   return "plugin " + type.name + " must declare that it is compatible with version " +
-         before.version + " to replay the log";
+         before.version + ", under a new version, to replay the log";
 }
 
 ObjectDifferences differences(const DefinedObject& was, const DefinedObject& now,

@@ -20,6 +20,10 @@ bool PluginPin::is_foreign_to(const PluginPin& local) const {
   return !platform.empty() && !local.platform.starts_with(platform);
 }
 
+bool PluginPin::is_rebuild_of(const PluginPin& other) const {
+  return version == other.version && platform == other.platform && digest != other.digest;
+}
+
 std::string PluginPin::describe() const {
   constexpr std::size_t shown_digits = 12;
   return printable(version +

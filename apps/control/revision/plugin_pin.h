@@ -33,6 +33,8 @@ struct PluginPin {
   /// Whether the pinned file cannot run where `local` does, so that a node needs a build of its
   /// own.
   bool is_foreign_to(const PluginPin& local) const;
+  /// Whether both name different files with the same version and platform.
+  bool is_rebuild_of(const PluginPin& other) const;
   /// For example "0.1.0 (sha256:3f2a9c1d5e77)".
   std::string describe() const;
 };

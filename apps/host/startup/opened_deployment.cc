@@ -11,6 +11,7 @@
 #include "apps/host/deployment/setting_warnings.h"
 #include "apps/host/revision/base_comment.h"
 #include "apps/host/startup/failure.h"
+#include "apps/host/startup/pinned_builds.h"
 #include "apps/host/storage/local_record.h"
 #include "core/loader/sha256.h"
 #include "core/text/text.h"
@@ -164,9 +165,14 @@ DeploymentReading read_without_secrets(const std::filesystem::path& file,
                                        const std::vector<std::string>& plugin_folders) {
   std::vector<std::filesystem::path> directories{plugin_folders.begin(), plugin_folders.end()};
   if (directories.empty()) directories = configured_plugin_directories(file);
-  const PluginScan scan = scan_plugins(plugin_directories(directories));
-  return read_deployment(file, schemas_of(scan),
-                         {.check_secrets = false, .stored_numbering = stored_numbering});
+  PluginScan scan = scan_plugins(plugin_directories(directories));
+  const ReadOptions options{.check_secrets = false, .stored_numbering = stored_numbering};
+  DeploymentReading reading = read_deployment(file, schemas_of(scan), options);
+  // The nodes keep serving whatever has happened to the plugin folder.
+  const auto take_running = reading.ok() ? nullptr : running_builds(file);
+  if (!take_running) return reading;
+  take_running(scan);
+  return read_deployment(file, schemas_of(scan), options);
 }
 
 std::string config_hash_of(const std::string& text) {

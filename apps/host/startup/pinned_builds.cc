@@ -5,6 +5,9 @@
 #include <sys/stat.h>
 
 #include "apps/assembly/plugin_uses.h"
+#include "apps/control/start/node_start.h"
+#include "apps/host/startup/origin_mirror.h"
+#include "apps/host/startup/revision_reader.h"
 #include "core/loader/elf_note.h"
 #include "core/loader/plugin_file.h"
 
@@ -69,12 +72,28 @@ std::function<std::map<std::string, std::string>(PluginScan&)> pinned_builds(Kep
       });
       if (!copy) missing[key] = copy.error().message;
       if (!copy || copy->empty()) continue;
-      PluginFile file = scan_plugin(copy->string());
+      const auto own = std::ranges::find(scan.files, key, key_of_file);
+      PluginFile file =
+          scan_plugin(own == scan.files.end()
+                          ? copy->string()
+                          : with_libraries_of(own->path.parent_path(), copy->string()).string());
       file.load_copy = true;
       put_in_place(scan, key, std::move(file));
     }
     return missing;
   };
+}
+
+std::function<std::map<std::string, std::string>(PluginScan&)> running_builds(
+    const std::filesystem::path& file, const std::vector<std::string>& nodes) {
+  const Deployment places = configured_directories(file);
+  if (places.data_dir.empty()) return {};
+  const KeptPlugins kept{node_directories(places, nodes)};
+  const auto latest = latest_revision(node_directories(places, nodes));
+  return pinned_builds(kept, [=](const KeptPlugins::Installed& installed) {
+    return kept.pins_for(latest && *latest ? (*latest)->documents.back() : revision::Document{},
+                         installed);
+  });
 }
 
 std::string stamp_of_plugins(const std::vector<std::filesystem::path>& directories) {

@@ -24,6 +24,11 @@ using PinChoice = std::function<revision::PluginPins(const KeptPlugins::Installe
 std::function<std::map<std::string, std::string>(PluginScan&)> pinned_builds(KeptPlugins kept,
                                                                              PinChoice choose);
 
+/// The same for a command on the hosts of these nodes, or of all: it takes the builds that they
+/// run. Empty if the file names no data directory.
+std::function<std::map<std::string, std::string>(PluginScan&)> running_builds(
+    const std::filesystem::path& file, const std::vector<std::string>& nodes = {});
+
 /// Changes whenever a plugin file in these folders does. It reads no file.
 std::string stamp_of_plugins(const std::vector<std::filesystem::path>& directories);
 

@@ -14,6 +14,7 @@
 #include "apps/assembly/runners/role_runner.h"
 #include "apps/checkers/trace/config_codec.h"
 #include "apps/host/startup/plugin_trial.h"
+#include "apps/text/numbered.h"
 #include "core/api/agent.h"
 #include "core/api/authenticator.h"
 #include "core/api/backend.h"
@@ -55,11 +56,18 @@ Bytes snapshot_of(const Object& object) {
   return state;
 }
 
-Bytes snapshot_after_examples(Object& object) {
+std::vector<Bytes> results_of_examples(Object& object) {
+  constexpr std::size_t any_number = 2;
+  std::vector<Bytes> results;
   for (const std::string& words : object.examples()) {
-    if (const std::optional<Bytes> method = object.parse_method(words))
-      object.describe(object.apply(*method));
+    if (const std::optional<Bytes> method = object.parse_method(numbered(words, any_number)))
+      object.describe(results.emplace_back(object.apply(*method)));
   }
+  return results;
+}
+
+Bytes snapshot_after_examples(Object& object) {
+  results_of_examples(object);
   return snapshot_of(*object.clone());
 }
 
@@ -77,6 +85,8 @@ std::string try_object(const Trial& trial) {
   const std::unique_ptr<Object> copy = create(trial.build);
   if (!copy->restore(own)) return "it rejects its own snapshot";
   if (own != initial && snapshot_of(*copy) == initial) return "it restores an empty state";
+  if (results_of_examples(*copy) != results_of_examples(*object))
+    return "it gives other results after it has restored its own snapshot";
   if (!trial.request.state) return {};
   announce_stage("restoring a snapshot of the running object");
   if (!object->restore(*trial.request.state)) return "it rejects a snapshot of the running object";

@@ -163,15 +163,7 @@ std::variant<OpenedDeployment, int> open_applied(const std::filesystem::path& fi
                                                  const OpenOptions& options,
                                                  const std::vector<std::string>& nodes) {
   OpenOptions with_builds = options;
-  if (const Deployment places = configured_directories(file);
-      !options.exploration && !places.data_dir.empty()) {
-    const KeptPlugins kept{node_directories(places, nodes)};
-    const auto latest = latest_revision(node_directories(places, nodes));
-    with_builds.choose_builds = pinned_builds(kept, [=](const KeptPlugins::Installed& installed) {
-      return kept.pins_for(latest && *latest ? (*latest)->documents.back() : revision::Document{},
-                           installed);
-    });
-  }
+  if (!options.exploration) with_builds.choose_builds = running_builds(file, nodes);
   auto opening = open_deployment(file, with_builds);
   OpenedDeployment* const own = std::get_if<OpenedDeployment>(&opening);
   if (own == nullptr || options.exploration) return opening;

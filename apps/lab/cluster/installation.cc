@@ -2,6 +2,7 @@
 #include "apps/lab/cluster/installation.h"
 
 #include "apps/assembly/plugin_uses.h"
+#include "apps/control/code/code_record.h"
 #include "apps/control/revision/revision_history.h"
 #include "apps/control/start/node_start.h"
 
@@ -130,6 +131,7 @@ Status Installation::claim(const Tables& tables, PrincipalId self, bool check_on
       });
   if (!record) return record.error();
   forget_deleted_objects(machine().directory(), *record);
+  if (machine().trusts_versions) return write_code_record(machine().directory(), {});
   return {};
 }
 

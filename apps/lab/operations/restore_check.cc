@@ -107,6 +107,8 @@ CheckTally check_restores(const RunContext& run, MarkerWrites& markers, Prng& pr
     std::vector<BackupSeries> all = own_backup(run, object);
     run.violate(check_promises(run, object, all));
     const BackupReplay replay = replay_for(*run.current, object);
+    // The builds that the operator applies behave alike, so the first one checks all their series.
+    for (BackupSeries& series : all) series.origin.code.build.clear();
     std::erase_if(all, [&](const BackupSeries& series) { return !replay.can_replay(series); });
     for (BackupSeries& series : all) {
       replay.verify(series);

@@ -32,7 +32,7 @@ void verify_backup(BackupReport& report, const BackupReplay& replay) {
     replay.verify(series);
     if (series.bases.empty() || replay.can_replay(series)) continue;
     report.unchecked.push_back(series.path.string() + ": it needs " +
-                               describe_code(series.origin.code));
+                               describe_beside(series.origin.code, replay.code()));
   }
 }
 

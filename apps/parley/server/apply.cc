@@ -14,6 +14,7 @@
 #include "apps/host/revision/settings.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/local_nodes.h"
+#include "apps/host/startup/pinned_builds.h"
 #include "apps/parley/server/change_client.h"
 #include "apps/parley/verbs/verb.h"
 #include "apps/text/json_writer.h"
@@ -125,7 +126,9 @@ DeploymentReading read_applied_file(ApplyOptions& options) {
   std::vector<std::filesystem::path> folders{options.directories.begin(),
                                              options.directories.end()};
   if (folders.empty()) folders = configured_plugin_directories(file);
-  const PluginScan scan = scan_plugins(plugin_directories(folders));
+  PluginScan scan = scan_plugins(plugin_directories(folders));
+  if (const auto take_running = options.cancels ? running_builds(file) : nullptr)
+    take_running(scan);
   const Result<std::string> text = read_text_file(file, limits::toml_size_max);
   if (!text) return read_deployment(file, schemas_of(scan));
   revision::DocumentFiles files{*text};

@@ -5,6 +5,7 @@
 
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/local_nodes.h"
+#include "apps/host/startup/pinned_builds.h"
 #include "apps/parley/server/reload_client.h"
 #include "apps/parley/verbs/verb.h"
 
@@ -18,9 +19,9 @@ struct ReloadOptions {
 };
 
 int reload(const ReloadOptions& options) {
-  const auto opening =
-      open_deployment(options.deployment,
-                      {.directories = {options.directories.begin(), options.directories.end()}});
+  const auto opening = open_deployment(
+      options.deployment, {.directories = {options.directories.begin(), options.directories.end()},
+                           .choose_builds = running_builds(options.deployment)});
   if (const int* code = std::get_if<int>(&opening)) return fail(*code, "no node was reloaded");
   const OpenedDeployment& opened = std::get<OpenedDeployment>(opening);
   const Deployment& deployment = opened.deployment;

@@ -267,6 +267,22 @@ TEST_F(BackupTest, OtherCodeDoesNotReplayASeries) {
             ErrorCode::Configuration);
 }
 
+TEST_F(BackupTest, OnlyADeclarationUnderANewVersionLetsAnotherBuildReplayASeries) {
+  const SharedBytes stored = written([](Writer& out) {
+    write_code(out, {"tally", "1", "1", {}, "sha256:aa x86_64"});
+  });
+  Reader in{stored};
+  BackupSeries series;
+  series.origin.code = read_code(in);
+  const auto replays = [&](const char* version, const char* build) {
+    return BackupReplay{initial_, {"tally", version, "1", {}, build}, true}.can_replay(series);
+  };
+  EXPECT_TRUE(replays("1", "sha256:aa x86_64"));
+  EXPECT_FALSE(replays("1", "sha256:bb x86_64"));
+  EXPECT_TRUE(replays("2", "sha256:bb x86_64"));
+  EXPECT_TRUE(replays("1", "sha256:bb aarch64"));
+}
+
 TEST_F(BackupTest, AfterTheLossOfAnyFileARestoreIsExactOrBothCommandsNameTheLoss) {
   write_two_bases();
   decide(14'500, 14'500, 'c');
