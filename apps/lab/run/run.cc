@@ -201,6 +201,7 @@ class Run final : private ClusterObserver {
   void on_rebuilding(PrincipalId node) override { storage_.on_loss(node, DataLoss::Unbounded); }
 
   void on_logged(PrincipalId node, const std::string& message) override {
+    if (run_.script != nullptr && message.starts_with("fault: ")) last_fault_at_ = world_.now();
     if (simulator_.options().keeps_log)
       report_.log.push_back(std::to_string(world_.now() / 1ms) + " ms, " + run_.name(node) + ": " +
                             message);
@@ -249,6 +250,9 @@ class Run final : private ClusterObserver {
   }
 
   void on_deadline() {
+    // A fault that is aimed at a step of a change may come long after the others were healed.
+    const Duration left = last_fault_at_ + run_.ticks(plan_.progress_ticks) - world_.now();
+    if (left > Duration{}) return run_.hosts.schedule(left, [this] { on_deadline(); });
     world_.stop();
     if (plan_.expect_progress && !is_done_) {
       if (const std::optional<Excuse> found = find_excuse(run_)) return excuse(*found);
@@ -339,6 +343,7 @@ class Run final : private ClusterObserver {
   ProgramWorkload* programs_ = nullptr;
   operations::ClusterFaults* faults_ = nullptr;
   std::optional<Excuse> excuse_;
+  Duration last_fault_at_{};
   Duration instant_{};
   std::uint64_t notes_of_instant_ = 0;
   bool is_calm_ = false;
