@@ -333,6 +333,15 @@ void RecoveryGuard::on_wake(Effects& effects) {
 void RecoveryGuard::on_verdict(PrincipalId peer, recovery::Verdict verdict, Effects& effects) {
   if (verdict.token != own_.lineage.current().token) return;
   if (static_cast<recovery::Finding>(verdict.finding) != recovery::Finding::Current) {
+    // A node of another cluster takes an empty node for one of its own members. This node may have
+    // joined its own cluster since. A true objection is repeated when the timer asks again.
+    const bool was_empty =
+        !verdict.members.empty() && std::ranges::any_of(objects_, &Guarded::has_history);
+    if (histories_ && !histories_->has_earlier_rules() && !loss_ &&
+        (was_empty || histories_->may_be_foreign(peer))) {
+      if (on_peer_wanted(peer)) on_wake(effects);
+      return;
+    }
     return on_objection(peer, verdict, effects);
   }
   if (!confirming_.contains(peer) && settled_) opened_.insert(peer);

@@ -47,6 +47,8 @@ class HistoryCheck {
   virtual void on_reload(const Tables& tables, std::span<const ObjectView> objects) = 0;
   /// The node has lost more than its last append, and runs on.
   virtual void on_loss() = 0;
+  /// Whether the peer holds another history, or has restarted and not yet said which one it holds.
+  virtual bool may_be_foreign(PrincipalId peer) const = 0;
   /// Whether the node must never take part in the object again (Deployment::isolates_loss).
   virtual bool has_lost(InstanceId instance) const = 0;
   /// Ends each step of the guard. `settled`: the peers have had time to answer. For each history

@@ -203,6 +203,12 @@ bool HistoryExchange::is_foreign(const Peer& peer) const {
   });
 }
 
+bool HistoryExchange::may_be_foreign(PrincipalId peer) const {
+  const auto known = peers_.find(peer);
+  return foreign_.contains(peer) ||
+         (known != peers_.end() && !known->second.report && !known->second.legacy_records);
+}
+
 /// A peer that has restarted stays foreign until its next report.
 void HistoryExchange::find_foreign_peers() {
   for (const auto& [id, peer] : peers_) {

@@ -34,6 +34,7 @@ class HistoryExchange final : public HistoryCheck {
   void on_timer() override;
   void on_reload(const Tables& tables, std::span<const ObjectView> objects) override;
   void on_loss() override;
+  bool may_be_foreign(PrincipalId peer) const override;
   bool has_lost(InstanceId instance) const override { return lost_ && lost_->contains(instance); }
   std::map<InstanceId, PrincipalId> advance(std::span<const ObjectView> objects,
                                             const PrincipalSet& confirming, bool settled,

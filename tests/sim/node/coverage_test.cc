@@ -125,6 +125,7 @@ TEST(NodeCoverageTest, FaultsAroundTheFoundingNeitherSplitNorStopACluster) {
   const std::map<Names, std::vector<std::uint64_t>> rows{
       {{store, store}, {734}},
       {{store, "apply/five_members", "apply/other_members"}, {860, 888, 919}},
+      {{"apply/program", "apply/program"}, {8909, 9230, 9389}},
       {{"apply/vertical_paxos", "apply/primary_backup"}, {7248}}};
   for (const auto& [deployments, seeds] : rows) {
     const SimulatedDeployment lab = changing_cluster(deployments, {.digest = false});
