@@ -70,6 +70,7 @@ def on_input(body: str) -> str:
 
 VOTES = on_input("PUBLISH [ME, N, N] Vote(k);")
 VOTED = "Vote {{ value == X(n); }}"
+TALLY = "VAR Set<Principal> s = {}; WHEN [p: N == 1, ME, NOONE] Vote @@{ s <- s UNION {p}; "
 
 CONSTRUCTS = [
     Construct("branches", on_input("Nat y <- 1; IF k > 1 { y <- 5; } x <- y; x <- x + k;"),
@@ -96,6 +97,13 @@ CONSTRUCTS = [
               "OUTPUT saw(1) AT n => INPUT go(1) AT n"),
     Construct("quorums", VOTES + "WHEN [N >= CARD(N), ME, NOONE] Vote v @@{ x <- v.value; @@}",
               f"X(n) == 0 OR PUBLISHED [n] {VOTED}", "X(n) != 2"),
+    Construct("majority in IF", VOTES + TALLY + "IF 2 * CARD(s) > CARD(N) { x <- 1; } @@}",
+              "X(n) == 1 => 2 * CARD(Node[n].s) > CARD(N)", "Node[n].s != {} => X(n) == 1"),
+    Construct("stored majority", "VAR Bool won = FALSE;" + VOTES + TALLY
+              + "won <- 2 * CARD(s) > CARD(N); @@}",
+              "Node[n].won == (2 * CARD(Node[n].s) > CARD(N))", "Node[n].s != {} => Node[n].won"),
+    Construct("assumed definitions", on_input("x <- SIZE;"), "X(n) != 1", "X(n) != 2",
+              "DEFINE SIZE == CARD(N); ASSUME SIZE > 1;"),
     Construct("delays", VOTES + "WHEN INPUT go(k) WHERE x == 0 "
               "@@{ x <- IF KNOWN [p: N == 1, ME, NOONE] Vote THEN 1 ELSE 2; @@}",
               "X(n) == 1 => PUBLISHED [N >= 1] Vote",
@@ -117,6 +125,61 @@ CONSTRUCTS = [
     Construct("ranks", "DEFINE RANK == CARD({r IN N : r != ME AND NTH({r, ME}, 0) == r});"
               + on_input("x <- RANK;"), "X(n) < CARD(N)", "X(n) == 0 OR X(n) < CARD(N) - 1"),
 ]
+
+# x becomes 1 if a quorum counts an issuer whose statement the node does not know.
+REPORT = "RECORD Report { 0..2 round; Principal by; } KEY (ISSUER, round)"
+REPORTING = """ON START @@{
+    PUBLISH [ME, N, NOONE] Report(0, ME);
+    IF ME == NTH(N, 0) { PUBLISH [ME, N, NOONE] Report(1, ME); }
+  @@}
+  WHEN INPUT go(k) TRIGGER
+  @@{ IF EXISTS p IN N : NOT KNOWN [q: N == 1, ME, NOONE] Report {{ by == p; }} { x <- 1; } @@}
+"""
+OWN_REPORTS = "LEMMA Own == FORALL n IN N : NOT PUBLISHED [n] Report {{ by != n; }};"
+ANY_ROUND = "[N >= CARD(N), ME, NOONE] Report {{ round == ANY; by == ANY; }}"
+ONE_ROUND = "[N >= CARD(N), ME, NOONE] Report {{ by == ANY; }}"
+
+
+def forgetting(issuers: str) -> str:
+    return f"WHEN {ONE_ROUND} @@{{ FORGET [{issuers}, ME, NOONE] Report {{{{ round < 1; }}}}; @@}}"
+
+
+# The TRIGGER, the rest of the role, and whether running nodes keep x at 0.
+FORGOTTEN = [
+    ("ANDWHEN " + ANY_ROUND, "", True),
+    ("ANDWHEN " + ONE_ROUND, forgetting("p: N == 1"), True),
+    ("ANDWHEN " + ANY_ROUND, forgetting("p: N == 1"), False),
+    ("ANDWHEN " + ONE_ROUND, forgetting("ME"), False),
+    ("WHERE KNOWN " + ANY_ROUND, forgetting("p: N == 1"), True),
+    ("ANDWHEN " + ONE_ROUND, "} ROLE Cleaner : N { " + forgetting("ME"), False),
+]
+
+# Assumptions that two nodes violate.
+VIOLATED = [
+    "ASSUME CARD(N) > 3 AND CARD(FAULTY) <= 1;",
+    "ASSUME CARD(FAULTY) <= 1 AND (FAULTY SUBSETEQ N AND CARD(N) > 3);",
+    "DEFINE SIZE == CARD(N); ASSUME SIZE > 3;",
+]
+
+DEPLOYMENT = """schema = 1
+[deployment]
+name = "example"
+data_dir = "data"
+[principals]
+{principals}
+[[authentication]]
+between = "* <-> *"
+mechanisms = ["ed25519"]
+[[non_repudiation]]
+from = "*"
+to = "*"
+mechanism = "ed25519"
+[[program]]
+name = "example"
+source = "{source}"
+constants = {{ {constants} }}
+store = "journal"
+"""
 
 # A role, the limits of the TEST, and the reason that the prover must give.
 UNDEFINED = [
@@ -156,6 +219,7 @@ REFUSED = [
     (on_input("FOR i IN 0 .. k { x <- x + 1; }"), "", "M0223", 8),
     ("WHEN [N >= v.value, ME, NOONE] Vote v @@{ x <- 1; @@}", "", "M0223", 8),
     ("VAR Principal p = MAX(N);", "", "M0132", 8),
+    ("", "DEFINE ONE == 1; CONSTANT Nat F = ONE;", "M0123.*cannot use the DEFINE", 4),
     ("", "ASSUME CARD(N) > 3 AND CARD(N) < 3;", "M0224", 4),
     ("", "ASSUME FAULTY SUBSETEQ N AND CARD(FAULTY) > CARD(N);", "M0224", 4),
 ]

@@ -1,5 +1,5 @@
 # SPDX-License-Identifier: Apache-2.0
-"""Tests `parley prove`: it proves the examples, and nothing that `parley check` refutes.
+"""Tests `parley prove`: it proves the examples, and nothing that `check` or `simulate` refutes.
 
 usage: prover_test.py FOLDER_OF_PROGRAMS [UNITTEST_ARGUMENT...]
 With PARLEY_PROOFS=COUNT, this is the campaign: that many random programs, all mistakes and
@@ -42,6 +42,25 @@ def without_liveness(text: str) -> str:
 
 def check(file: Path, *options: str) -> subprocess.CompletedProcess[str]:
     return run(PROGRAMS / "parley", "check", file, "--states-max", "100000", *options)
+
+
+def deploy(file: Path) -> Path:
+    """Writes a deployment of the program, with the nodes N and clients C of its TEST."""
+    groups = {name: members.split(", ")
+              for name, members in re.findall(r"\b([NC]) = \{(.*?)\};", file.read_text())}
+    nodes = sorted({node for members in groups.values() for node in members})
+    deployment = file.with_suffix(".toml")
+    deployment.write_text(cases.DEPLOYMENT.format(
+        principals="\n".join(f'{node} = {{ address = "127.0.0.1:{7000 + i}" }}'
+                             for i, node in enumerate(nodes)),
+        source=file.name,
+        constants=", ".join(f"{name} = {members}" for name, members in groups.items())))
+    return deployment
+
+
+def simulate(file: Path, seeds: int) -> subprocess.CompletedProcess[str]:
+    return run(PROGRAMS / "parley", "simulate", deploy(file), "--ideal", "--seeds", str(seeds),
+               "--faults", "crash_restart,partition,loss")
 
 
 class ProverTest(unittest.TestCase):
@@ -131,6 +150,32 @@ class ProverTest(unittest.TestCase):
                     status, report = prove(file)
                     self.assertEqual(status, expected, report)
 
+    def test_forgotten_issuers_count_as_on_running_nodes(self) -> None:
+        for trigger, rest, holds in cases.FORGOTTEN:
+            with self.subTest(trigger + rest):
+                file = self.write(cases.REPORTING.replace("TRIGGER", trigger) + rest, "X(n) == 0",
+                                  cases.REPORT + cases.OWN_REPORTS)
+                simulated = simulate(file, 40)
+                self.assertEqual(simulated.returncode, 0 if holds else 1, simulated)
+                self.assertEqual(prove(file)[0], simulated.returncode)
+                self.assertTrue(holds or "part of a quorum" in check(file).stdout)
+
+    def test_assumptions_are_enforced_or_printed(self) -> None:
+        for assumption in (*cases.VIOLATED, "ASSUME CARD(N) > 3 * CARD(FAULTY);"):
+            with self.subTest(assumption):
+                file = self.write(cases.on_input("x <- k;"), "X(n) < 3", assumption)
+                self.assertIn(assumption, prove(file)[1]["assumptions"][0])
+                for done in (check(file), simulate(file, 1),
+                             run(PROGRAMS / "parley", "config", "check", deploy(file))):
+                    self.assertEqual(done.returncode != 0, assumption in cases.VIOLATED, done)
+                    self.assertIn("ASSUME", done.stdout + done.stderr)
+
+    def test_an_undecided_proof_names_a_cause(self) -> None:
+        role = "VAR Set<Nat> s = {};" + cases.on_input("s <- {k} UNION s; x <- CARD(s MINUS {0});")
+        status, report = prove(self.write(role, "X(n) <= CARD(Node[n].s)"))
+        self.assertEqual(status, 3, report)
+        self.assertIn("the prover only approximates the CARD in line 8", report["causes"])
+
     def test_undefined_expressions_prevent_a_proof(self) -> None:
         for role, limits, reason in cases.UNDEFINED:
             with self.subTest(role):
@@ -166,12 +211,19 @@ class ProverTest(unittest.TestCase):
         file = self.write(cases.on_input("x <- k;"), "X(n) < 3")
         solver = self.folder / "solver"
         self.assertEqual(prove(file, "--z3", solver)[0], 69)
-        for answer in ("kill -KILL $! $$", "echo '(error \"x\")'"):
+        for answer, status, text in (
+                ("kill -KILL $! $$", 3, "the solver was killed by signal 9"),
+                ("{ kill -KILL $!; exit 7; }", 3, "the solver exited with status 7"),
+                ("echo '(error \"x\")'", 3, "the solver answered"),
+                ('! mkdir "$0.died" || kill -KILL $! $$', 0, "proved:")):
             solver.write_text('#!/bin/bash\nwhile read -r line; do\n'
                               f'[ "$line" != unsat ] || {answer}\necho "$line"\n'
                               'done < <(exec z3 "$@" <&0)\n')
             solver.chmod(0o755)
-            self.assertEqual(prove(file, "--z3", solver)[0], 3)
+            done = run(PROGRAMS / "parley", "prove", file, "--z3", solver)
+            self.assertEqual(done.returncode, status, done.stdout)
+            self.assertIn(text, done.stdout)
+            self.assertNotIn("USING", done.stdout)
 
     def test_no_violated_random_program_is_proved(self) -> None:
         run(PROGRAMS / "write_models", self.folder, "1", str(CAMPAIGN or 40)).check_returncode()
@@ -190,9 +242,15 @@ class ProverTest(unittest.TestCase):
                 self.assertNotEqual((checked.returncode, proved.returncode), (1, 0), checked.stdout)
                 outcomes[{0: "holds", 1: "violated", 3: "undecided"}[checked.returncode],
                          proved.stdout.partition(":")[0]] += 1
+                # An EXTERNAL function would need a component.
+                if proved.returncode == 0 and "EXTERNAL" not in file.read_text():
+                    simulated = simulate(file, 5)
+                    self.assertEqual(simulated.returncode, 0, simulated.stdout + simulated.stderr)
+                    outcomes["simulated", "proved"] += 1
         print(f"random programs: {dict(outcomes)}")
         self.assertGreater(outcomes["violated", "not inductive"], 0)
         self.assertGreater(outcomes["holds", "proved"], 0)
+        self.assertGreater(outcomes["simulated", "proved"], 0)
 
 
 if __name__ == "__main__":

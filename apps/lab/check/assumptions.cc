@@ -6,6 +6,7 @@
 
 #include "apps/lab/check/byzantine.h"
 #include "apps/lab/check/values_of.h"
+#include "apps/lang/mommie/forgotten_issuers.h"
 #include "apps/lang/mommie/front/analyze.h"
 #include "apps/lang/mommie/uses.h"
 #include "apps/lang/mommie/walk.h"
@@ -36,7 +37,6 @@ bool splits_quorum(const Instance& instance, std::uint32_t role, const Statement
                    const Pattern& quorum) {
   if (quorum.record != forget.index || !quorum.merges()) return false;
   const std::vector<std::uint32_t>& key = instance.program->records[forget.index].key;
-  if (std::ranges::find_first_of(key, quorum.any_fields) != key.end()) return true;
   if (key.front() != nowhere) return false;
   const auto forgotten = constant_principals(instance, role, forget.patterns.front().issuers);
   const PrincipalSet counted =
@@ -48,9 +48,11 @@ bool splits_quorum(const Instance& instance, std::uint32_t role, const Statement
 bool splits_a_quorum(const Instance& instance, std::uint32_t role, const Statement& forget) {
   const Role& declared = instance.program->roles[role];
   bool splits = false;
-  for_each_pattern(declared, [&](const Pattern& pattern) {
-    splits |= !pattern.any_fields.empty() && splits_quorum(instance, role, forget, pattern);
-  });
+  for (const Role& reader : instance.program->roles) {
+    for_each_pattern(reader, [&](const Pattern& pattern) {
+      splits |= may_split_group(*instance.program, forget, pattern);
+    });
+  }
   for (const Transition& transition : declared.transitions) {
     for (const Pattern& clause : transition.clauses) {
       splits |= splits_quorum(instance, role, forget, clause);
@@ -216,6 +218,10 @@ Sentences assumptions_of(const Instance& instance) {
   add_byzantine_assumptions(instance, all);
   add_evidence_assumptions(instance, all);
   add_hash_assumptions(instance, all);
+  for (const Expr& assumption : instance.program->fault_assumptions) {
+    all.push_back("only the TEST's faults occur, whatever the ASSUME on line " +
+                  std::to_string(assumption.span.begin.line) + " allows");
+  }
   const bool may_stop = instance.test->stops.has_value();
   if (instance.shape.has_leads_to && instance.crashes > 0 && !may_stop) {
     all.emplace_back("a crashed member always restarts (add 'STOP <= 1;' for permanent failures)");

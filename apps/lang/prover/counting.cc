@@ -167,6 +167,7 @@ Term Counting::nth(const Symbolic& set, const Term& position, const Term& absent
   }
   Term member = function_of("nth", set, absent->sort, {position});
   approximations_.insert(member->name);
+  texts_.try_emplace(member->name, "the result of NTH");
   state(member, implies(has_members(set), has_member(set, scalar(member))));
   return member;
 }

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "apps/lang/mommie/forgotten_issuers.h"
 #include "apps/lang/mommie/walk.h"
 
 namespace parley::mommie::prover {
@@ -82,9 +83,14 @@ Symbolic PatternMatcher::statements_of(const Symbolic& issuer) {
     });
   }
   if (!in_transition_ || !is_absence_observed(encoding_.program, pattern_.record)) return records;
-  const Symbolic known =
-      encoding_.universe.unknown("known." + declared.name, encoding_.cells.at(published).type,
-                                 {issuer.term}, encoding_.universe.size().statements);
+  const auto any_subset = [&](const std::string& prefix) {
+    return encoding_.universe.unknown(prefix + declared.name, encoding_.cells.at(published).type,
+                                      {issuer.term}, encoding_.universe.size().statements);
+  };
+  Symbolic known = any_subset("known.");
+  // Each clause has its own groups, and so remembers different issuers.
+  if (counts_forgotten_)
+    known = joined(known, any_subset("forgotten." + std::to_string(pattern_.number) + '.'));
   return filtered(records, [&](const Symbolic& one) { return has_member(known, one); });
 }
 
@@ -131,6 +137,7 @@ Term PatternMatcher::is_matched() {
                        [&] { constraints = translator_.conjunction(pattern_.constraints); });
     return all({is_stated, constraints});
   }
+  counts_forgotten_ = may_count_forgotten_issuers(encoding_.program, pattern_);
   const Symbolic supporters = supporters_of(record);
   const Symbolic& quorum = pattern_.names_issuers ? named : supporters;
   return all({encoding_.quorums.reaches(quorum, threshold_),

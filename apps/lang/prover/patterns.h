@@ -2,7 +2,7 @@
 //
 // Translates patterns and PROOF types. A property sees every published statement. A transition sees
 // an arbitrary subset of those that were published before its step, which covers loss, delay and
-// FORGET.
+// FORGET. A clause with ANY may also count statements that are no longer in that subset.
 #pragma once
 
 #include "apps/lang/prover/translator.h"
@@ -29,6 +29,7 @@ class PatternMatcher {
   Encoding& encoding_;
   const Pattern& pattern_;
   bool in_transition_;
+  bool counts_forgotten_ = false;  ///< Only a clause does; KNOWN groups the records anew.
   Symbolic issuers_;
   Term threshold_;
 };

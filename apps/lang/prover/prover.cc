@@ -109,7 +109,10 @@ class Prover {
       }
     }
     for (const Goal& goal : open_) report_.failures.push_back(describe(goal));
-    if (!open_.empty()) return Verdict::Undecided;
+    if (!open_.empty()) {
+      if (solver_.failure().empty()) list_causes();
+      return Verdict::Undecided;
+    }
     for (const Step& step : system_.steps) {
       if (!step.span.somewhere() || options_.only_rounds > 0) continue;
       const Answer answer =
@@ -118,6 +121,30 @@ class Prover {
       if (answer == Answer::Unsatisfiable) report_.dead_transitions.push_back(step.name);
     }
     return Verdict::Proved;
+  }
+
+  void list_causes() {
+    const Counting& counting = system_.encoding.counting;
+    std::set<std::string> causes;
+    const auto look_at = [&](const Term& term) {
+      if (is_constant(term)) return;
+      if (counting.approximations().contains(term->name)) {
+        causes.insert("the prover only approximates " + counting.text_of(term));
+      } else if ((term->is("*") && !number_of(term->operands[0])) || term->is("div")) {
+        if (!number_of(term->operands[1]))
+          causes.emplace("the solver is incomplete for products and quotients of unknown numbers");
+      }
+    };
+    for (const Goal& goal : open_)
+      for_each_subterm(system_.violation(goal, goal.parts.back()), look_at);
+    if (solver_.has_abandoned_query())
+      causes.emplace("a query was abandoned after a quarter of --time-limit");
+    if (causes.empty()) {
+      causes.emplace(
+          "the solver reached its limit of steps, or a counterexample needs more principals or "
+          "statements than it tries");
+    }
+    report_.causes.assign(causes.begin(), causes.end());
   }
 
   /// Whether some constants satisfy the assumptions. Otherwise everything could be proved.

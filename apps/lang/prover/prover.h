@@ -52,6 +52,7 @@ struct ProofReport {
   std::string reason{};                     ///< Why the prover stopped early, if it did.
   std::vector<std::uint32_t> properties{};  ///< Those that the verdict is about.
   std::vector<FailedGoal> failures{};
+  std::vector<std::string> causes{};  ///< What may have kept the goals undecided.
   std::map<SourceSpan, std::string> unsupported{};
   bool has_byzantine = false;
   std::vector<SourceSpan> counters{};  ///< The arithmetic that is assumed not to overflow.

@@ -98,7 +98,14 @@ bool is_about_every_quorum(const Term& term, bool is_positive) {
 
 Term limited(const Term& term, bool is_positive, Instances instances) {
   const auto limit = [&](const Term& one, bool sign) { return limited(one, sign, instances); };
-  if (term->kind != TermKind::Exists) return map_operands(term, is_positive, limit);
+  if (is_connective(term)) return map_operands(term, is_positive, limit);
+  if (term->kind != TermKind::Exists) {
+    // The condition of an IF has both polarities, so it gets no limits. Its quorums must still be
+    // candidates, or no other formula would apply to them.
+    Terms operands;
+    for (const Term& one : term->operands) operands.push_back(limited(one, true, Instances::All));
+    return operands == term->operands ? term : with_operands(term, std::move(operands));
+  }
   const Term& body = term->operands[0];
   Terms parts{limit(body, is_positive)};
   for (const Term& bound : term->bound) {

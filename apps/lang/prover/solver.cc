@@ -51,6 +51,7 @@ std::vector<Answer> Solver::ask(const Query& query, const Effort& effort,
       // After any other line, the answers may no longer correspond to the cases.
       const bool is_limit = line.empty() || line.find("resource limit") != std::string_view::npos ||
                             line.find("canceled") != std::string_view::npos;
+      has_abandoned_query_ |= line.empty();
       if (!is_limit) failure_ = "the solver answered: " + std::string{line};
       return answers;
     }

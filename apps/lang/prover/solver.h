@@ -32,12 +32,14 @@ class Solver {
   const std::vector<std::string>& values() const { return values_; }
   /// Why the solver gives no more answers, or empty.
   const std::string& failure() const { return failure_; }
+  bool has_abandoned_query() const { return has_abandoned_query_; }
   std::size_t recorded_count() const { return recorded_count_; }
 
  private:
   const ProofOptions& options_;
   std::vector<std::string> values_;
   std::string failure_;
+  bool has_abandoned_query_ = false;
   std::size_t recorded_count_ = 0;
 };
 

@@ -112,6 +112,7 @@ std::vector<SourceSpan> assumption_places(const mommie::Program& program) {
   for (const auto* list : {&program.assumptions, &program.fault_assumptions}) {
     for (const mommie::Expr& assumption : *list) places.push_back(assumption.span);
   }
+  std::sort(places.begin(), places.end());
   return places;
 }
 
@@ -128,10 +129,12 @@ std::string proof_as_text(const ProofResult& result, bool verbose) {
     return "undecided: " +
            (report.reason.empty() ? "the solver found neither a proof nor a small counterexample"
                                   : printable(report.reason)) +
-           '\n' + proof_section("open", goals) + details + overflow_hint(report) +
-           (goals.empty() ? ""
-                          : "Split a property into smaller lemmas, or name those that it needs "
-                            "with USING.\n");
+           '\n' + proof_section("open", goals) + proof_section("cause", report.causes) + details +
+           overflow_hint(report) +
+           (report.causes.empty()
+                ? ""
+                : "Split a property into smaller lemmas, or name those that it needs "
+                  "with USING.\n");
   }
   const std::string invariants = comma_separated(covered_names(result, false));
   return fmt::format("proved: {} of {}, for all constants that satisfy the assumptions\n",
@@ -149,7 +152,7 @@ std::string proof_as_json(const ProofResult& result) {
                                                                        : "undecided";
   JsonWriter out;
   out.begin_object().key("verdict").text(verdict).key("program").text(result.program.name);
-  out.key("reason").text(report.reason);
+  out.key("reason").text(report.reason).key("causes").texts(report.causes);
   out.key("invariants").texts(covered_names(result, false));
   out.key("lemmas").texts(covered_names(result, true));
   out.key("not_covered").texts(uncovered_names(result));

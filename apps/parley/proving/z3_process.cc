@@ -17,6 +17,7 @@ namespace {
 
 constexpr std::string_view z3_last_line = "end of script\n";
 constexpr std::size_t z3_output_max = std::size_t{16} << 20;
+constexpr int z3_attempts_max = 2;
 
 /// Asking for the values of an unsatisfiable query is the only error that does no harm.
 bool has_z3_error(std::string_view output) {
@@ -31,15 +32,23 @@ bool has_z3_error(std::string_view output) {
 }  // namespace
 
 Result<std::string> Z3Process::run(const std::string& script) {
-  if (std::chrono::steady_clock::now() >= deadline_)
-    return Error{ErrorCode::Unavailable, "--time-limit was reached"};
-  if (child_ == 0 && !start()) return Error{ErrorCode::Io, "cannot start the solver"};
-  std::string output;
-  const bool is_complete =
-      exchange("(push 1)\n" + script + "(pop 1)\n(echo \"end of script\")\n", output);
-  if (is_complete) output.resize(output.size() - z3_last_line.size());
-  if (!is_complete || has_z3_error(output)) stop();
-  return output;
+  int status = 0;
+  for (int attempt = 0; attempt < z3_attempts_max; ++attempt) {
+    if (std::chrono::steady_clock::now() >= deadline_)
+      return Error{ErrorCode::Unavailable, "--time-limit was reached"};
+    if (child_ == 0 && !start()) return Error{ErrorCode::Io, "cannot start the solver"};
+    std::string output;
+    const Reply reply =
+        exchange("(push 1)\n" + script + "(pop 1)\n(echo \"end of script\")\n", output);
+    if (reply == Reply::Complete) output.resize(output.size() - z3_last_line.size());
+    if (reply != Reply::Complete || has_z3_error(output)) status = stop();
+    if (reply != Reply::Died) return output;
+  }
+  return Error{ErrorCode::Io,
+               (WIFSIGNALED(status)
+                    ? "the solver was killed by signal " + std::to_string(WTERMSIG(status))
+                    : "the solver exited with status " + std::to_string(WEXITSTATUS(status))) +
+                   ", also after a restart; it may have run out of memory"};
 }
 
 bool Z3Process::start() {
@@ -65,17 +74,19 @@ bool Z3Process::start() {
   return child_ != 0;
 }
 
-void Z3Process::stop() {
+int Z3Process::stop() {
   if (socket_ >= 0) ::close(socket_);
   socket_ = -1;
-  if (child_ == 0) return;
+  if (child_ == 0) return 0;
   ::kill(child_, SIGKILL);
-  while (::waitpid(child_, nullptr, 0) < 0 && errno == EINTR) {
+  int status = 0;
+  while (::waitpid(child_, &status, 0) < 0 && errno == EINTR) {
   }
   child_ = 0;
+  return status;
 }
 
-bool Z3Process::exchange(std::string_view input, std::string& output) const {
+Z3Process::Reply Z3Process::exchange(std::string_view input, std::string& output) const {
   using std::chrono::steady_clock;
   // Z3 does not count all of its work, and one query must not use up the time of the others.
   const auto end =
@@ -83,21 +94,21 @@ bool Z3Process::exchange(std::string_view input, std::string& output) const {
   std::array<char, 4096> chunk{};
   while (!output.ends_with(z3_last_line)) {
     const auto left = std::chrono::ceil<std::chrono::milliseconds>(end - steady_clock::now());
-    if (left.count() <= 0 || output.size() > z3_output_max) return false;
+    if (left.count() <= 0 || output.size() > z3_output_max) return Reply::Abandoned;
     pollfd ready{.fd = socket_, .events = POLLIN, .revents = 0};
     if (!input.empty()) ready.events = POLLIN | POLLOUT;
     if (::poll(&ready, 1, static_cast<int>(left.count())) <= 0) continue;
     if (ready.revents == POLLOUT) {
       const ssize_t sent = ::send(socket_, input.data(), input.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
-      if (sent <= 0) return false;
+      if (sent <= 0) return Reply::Died;
       input.remove_prefix(static_cast<std::size_t>(sent));
     } else {
       const ssize_t count = ::read(socket_, chunk.data(), chunk.size());
-      if (count <= 0) return false;
+      if (count <= 0) return Reply::Died;
       output.append(chunk.data(), static_cast<std::size_t>(count));
     }
   }
-  return true;
+  return Reply::Complete;
 }
 
 }  // namespace parley

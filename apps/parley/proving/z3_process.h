@@ -8,6 +8,7 @@
 #include <sys/types.h>
 
 #include <chrono>
+#include <cstdint>
 #include <string>
 
 #include "core/base/result.h"
@@ -23,14 +24,17 @@ class Z3Process {
   Z3Process& operator=(const Z3Process&) = delete;
   ~Z3Process() { stop(); }
 
-  /// Returns the output for the script, or as much as there is.
+  /// Returns the output for the script, or as much as there is at its time limit. If the solver
+  /// dies, a new one gets the script once more.
   Result<std::string> run(const std::string& script);
 
  private:
+  enum class Reply : std::uint8_t { Complete, Abandoned, Died };
+
   bool start();
-  void stop();
-  /// Returns whether the output is complete.
-  bool exchange(std::string_view input, std::string& output) const;
+  /// Returns the status from waitpid.
+  int stop();
+  Reply exchange(std::string_view input, std::string& output) const;
 
   std::string program_;
   std::chrono::seconds time_limit_;

@@ -4,6 +4,7 @@
 // it is compiled here, its constants are read by their types, and must be what it ASSUMEs.
 #include <algorithm>
 #include <deque>
+#include <set>
 
 #include "apps/host/deployment/text_file.h"
 #include "apps/lang/language.h"
@@ -216,29 +217,51 @@ class ConstantsReader {
   std::uint32_t clients_ = mommie::nowhere;  ///< Likewise.
 };
 
+/// Adds the values of the constants that the expression reads, also through definitions.
+void note_constants(const mommie::Program& program, const mommie::Expr& expression,
+                    const ConstantsReader& constants, Diagnostic& diagnostic) {
+  std::set<std::pair<mommie::Op, std::uint32_t>> seen;
+  for (std::deque unread{&expression}; !unread.empty(); unread.pop_front()) {
+    mommie::for_each_expression(*unread.front(), [&](const mommie::Expr& part) {
+      if (!seen.emplace(part.op, part.index).second) return;
+      if (part.op == mommie::Op::Definition)
+        unread.push_back(&program.definitions[part.index].value);
+      if (part.op != mommie::Op::Constant) return;
+      const Constant& constant = program.constants[part.index];
+      diagnostic.note(
+          constant.name + " = " +
+          mommie::words_of(constants.vocabulary(), constant.type, constants.values()[part.index]));
+    });
+  }
+}
+
 bool check_assumptions(Reading& reading, const ReadProgram& read,
                        const ConstantsReader& constants) {
   const mommie::Program& program = read.text->program();
+  const auto place_of = [&](const mommie::Expr& assumption) {
+    SourceSpan there = assumption.span;
+    there.source += read.source;
+    return there;
+  };
   mommie::Evaluator evaluator{program, constants.values(), nullptr, sha256};
   bool hold = true;
   for (const mommie::Expr& assumption : program.assumptions) {
     if (evaluator.evaluate_alone(assumption).truth()) continue;
     hold = false;
-    SourceSpan there = assumption.span;
-    there.source += read.source;
     Diagnostic& error =
         reading.diagnostics.error(codes::assumption_fails, read.place,
                                   read.user + " has constants that violate one of its assumptions");
-    error.relate(there, "this does not hold");
-    mommie::for_each_expression(assumption, [&](const mommie::Expr& part) {
-      if (part.op != mommie::Op::Constant) return;
-      const Constant& constant = program.constants[part.index];
-      error.note(
-          constant.name + " = " +
-          mommie::words_of(constants.vocabulary(), constant.type, constants.values()[part.index]));
-    });
+    error.relate(place_of(assumption), "this does not hold");
+    note_constants(program, assumption, constants, error);
   }
-  return hold;
+  if (!hold) return false;
+  for (const mommie::Expr& assumption : program.fault_assumptions) {
+    Diagnostic& warning = reading.diagnostics.warning(
+        codes::assumption_fails, place_of(assumption),
+        "a proof of " + read.user + " applies only while this holds, which no node can check");
+    note_constants(program, assumption, constants, warning);
+  }
+  return true;
 }
 
 }  // namespace

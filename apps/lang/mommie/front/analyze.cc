@@ -42,7 +42,7 @@ Analysis Analyzer::run() {
     diagnostics_.error("M0100", source_.name.span, "expected at least one ROLE")
         .suggest("declare a ROLE to specify what its nodes wait for and what they do");
   }
-  fault_assumptions();
+  for (const Tree& one : source_.assumptions) assumption(one);
   properties();
   audits();
   tests();

@@ -178,26 +178,24 @@ void Analyzer::declare_constants() {
     }
     program_.constants.push_back(std::move(constant));
   }
-  for (const Tree& assumption : source_.assumptions) {
-    if (mentions_faulty(assumption) && !source_.roles.empty()) continue;
-    Frame frame;
-    Scope scope{.frame = &frame};
-    program_.assumptions.push_back(typed(assumption, scope, boolean(), "an assumption"));
-    refuse_digests(program_.assumptions.back(), "an assumption");
-  }
 }
 
-void Analyzer::fault_assumptions() {
-  for (const Tree& assumption : source_.assumptions) {
-    if (!mentions_faulty(assumption)) continue;
-    Frame frame;
-    Scope scope{.frame = &frame, .has_world = true};
-    program_.fault_assumptions.push_back(typed(assumption, scope, boolean(), "an assumption"));
-    for_each_expression(program_.fault_assumptions.back(), [&](const Expr& part) {
-      if (part.op == Op::Faulty || !looks_at_world(program_, part)) return;
-      diagnostics_.error("M0222", part.span, "an assumption may use only constants and FAULTY");
-    });
+void Analyzer::assumption(const Tree& tree) {
+  const bool is_about_faults = mentions_faulty(tree) && !source_.roles.empty();
+  // A conjunct about constants alone must be enforced, even beside one about FAULTY.
+  if (is_about_faults && tree.form == syntax::Form::Operator && tree.text == "AND") {
+    for (const Tree& conjunct : tree.operands) assumption(conjunct);
+    return;
   }
+  Frame frame;
+  Scope scope{.frame = &frame, .has_world = is_about_faults};
+  std::vector<Expr>& list = is_about_faults ? program_.fault_assumptions : program_.assumptions;
+  list.push_back(typed(tree, scope, boolean(), "an assumption"));
+  if (!is_about_faults) return refuse_digests(list.back(), "an assumption");
+  for_each_expression(list.back(), [&](const Expr& part) {
+    if (part.op == Op::Faulty || !looks_at_world(program_, part)) return;
+    diagnostics_.error("M0222", part.span, "an assumption may use only constants and FAULTY");
+  });
 }
 
 Signature Analyzer::signature(const syntax::Signature& source, Symbol::Kind kind,

@@ -211,6 +211,13 @@ Expr Analyzer::unknown_name(const Tree& tree, Scope& scope, const Type& expected
         .suggest("call it as a statement of its own, or use DEFINE for a function");
     return {.span = tree.span};
   }
+  const auto is_named = [&](const syntax::Definition& one) { return one.name.text == tree.text; };
+  if (program_.definitions.empty() && std::ranges::any_of(source_.definitions, is_named)) {
+    diagnostics_
+        .error("M0123", tree.span, "a type or a constant cannot use the DEFINE '" + tree.text + "'")
+        .suggest("write out its value");
+    return {.span = tree.span};
+  }
   const std::string capitals = in_capitals(tree.text);
   const std::string elsewhere = scope.has_world ? variable_of_node(tree.text, "n") : "";
   diagnostics_.error("M0123", tree.span, "'" + tree.text + "' is not declared")

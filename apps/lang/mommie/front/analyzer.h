@@ -146,7 +146,7 @@ class Analyzer {
   void forget(const syntax::Statement& source, Statement& result, Scope& scope);
 
   // Properties and tests.
-  void fault_assumptions();
+  void assumption(const Tree& tree);
   void properties();
   void audits();
   void tests();
