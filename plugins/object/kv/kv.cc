@@ -66,13 +66,13 @@ CommandReply summary_of(const Entry& entry) {
 }
 
 /// The first keys of the state with their values, as redis-cli prints a map.
-std::string print_state(const State& state, std::size_t bytes_max = reply_size_max) {
+std::string print_state(const State& state) {
   CommandReply::Map entries;
   std::size_t left = state.tree.size();
   std::size_t bytes = 0;
   for (Tree::Cursor at = state.tree.begin(); at && entries.size() < described_keys_max; at.next()) {
     bytes += at->key().size() + at->string().size();
-    if (bytes > bytes_max) break;
+    if (bytes > reply_size_max) break;
     --left;
     if (at->last_deadline_ms() <= state.now_ms) continue;
     entries.emplace_back(text_reply(at->key()), summary_of(*at));
@@ -194,10 +194,10 @@ std::unique_ptr<Object> KeyValues::clone_for_export() const {
 }
 
 void KeyValues::snapshot_to_describe(Bytes& out) const {
-  constexpr std::size_t described_bytes_max = std::size_t{256} << 10;
-  if (state_.memory_used() <= described_bytes_max) return snapshot(out);
+  constexpr std::size_t copied_bytes_max = std::size_t{256} << 10;
+  if (state_.memory_used() <= copied_bytes_max) return snapshot(out);
   out.push_back(description_form);
-  Writer{out}.raw(view_of(print_state(state_, described_bytes_max)));
+  Writer{out}.raw(view_of(print_state(state_)));
 }
 
 std::string KeyValues::describe_snapshot(ByteView snapshot) const {

@@ -87,6 +87,15 @@ TEST(TransferMemoryTest, APullDescribesALargeStateWithoutCopyingIt) {
   EXPECT_EQ(object->describe_state(pulled), object->describe_state(whole));
 }
 
+TEST(TransferMemoryTest, APullPrintsUpToAThousandKeysAndEightMebibytes) {
+  for (const auto& [value_size, printed] : {std::pair{1'000U, 1'000U}, {10'000U, 838U}}) {
+    const auto object = store_with(1'001, value_size);
+    Bytes pulled;
+    object->snapshot_to_describe(pulled);
+    EXPECT_EQ(std::ranges::count(object->describe_state(pulled), 'v') / value_size, printed);
+  }
+}
+
 TEST(TransferMemoryTest, OnlyTheNodeThatAwaitsTheMarkOfAnExportCopiesItsState) {
   const auto marks =
       std::make_shared<StateMarks>(StateMarks{.is_watched = true, .awaited = export_mark_bit | 2});
