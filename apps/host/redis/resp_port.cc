@@ -70,9 +70,18 @@ Result<PortSecrets> read_port_secrets(const RespSettings& resp) {
   return PortSecrets{std::move(*password), std::make_shared<const TlsIdentity>(std::move(*tls))};
 }
 
-/// Fails if clients would refuse the certificate because of its dates.
+/// Fails if clients would refuse the certificate because of its dates. Whether they need the
+/// other certificates of the bundle depends on the CAs that they trust, so those get a warning.
 Status check_certificate_dates(const RespSettings& resp, const PortSecrets& secrets) {
-  const std::string why = secrets.tls ? secrets.tls->invalid_at(std::time(nullptr)) : "";
+  if (!secrets.tls) return {};
+  const std::int64_t now = std::time(nullptr);
+  for (const BundledCertificate& other : secrets.tls->bundle().subspan(1)) {
+    if (const std::string fault = other.invalid_at(now); !fault.empty()) {
+      log_warning("resp", resp.tls_certificate_file + ": the certificate of '" + other.subject +
+                              "' " + fault + "; clients that need it cannot connect");
+    }
+  }
+  const std::string why = secrets.tls->bundle().front().invalid_at(now);
   if (why.empty()) return {};
   return Error{ErrorCode::Configuration,
                "[resp] tls_certificate_file: expected a valid certificate chain in " +

@@ -140,6 +140,18 @@ Status use_certificate(SSL_CTX* tls, const PemFile& certificate_file, const PemF
   return Error{ErrorCode::Configuration, certificate_file.name + ": " + openssl::take_error()};
 }
 
+BundledCertificate as_bundled(const X509* certificate) {
+  const auto name_text = [](const X509_NAME* name) {
+    std::array<char, 512> text{};
+    X509_NAME_oneline(name, text.data(), static_cast<int>(text.size()));
+    return std::string{text.data()};
+  };
+  return {name_text(X509_get_subject_name(certificate)),
+          name_text(X509_get_issuer_name(certificate)),
+          openssl::unix_time(X509_get0_notBefore(certificate)),
+          openssl::unix_time(X509_get0_notAfter(certificate))};
+}
+
 /// Verifies the context's own chain as its peers will. Returns the earliest expiry in the chain.
 Result<std::int64_t> verify_own_chain(SSL_CTX* tls, const std::string& file) {
   STACK_OF(X509)* intermediates = nullptr;
@@ -170,7 +182,7 @@ struct TlsIdentity::Context {
   openssl::Owned<SSL_CTX> tls;
   bool mutual = false;
   std::int64_t expiry = 0;
-  std::int64_t valid_from = 0;
+  std::vector<BundledCertificate> bundle;  ///< Empty if `mutual`, because that chain is verified.
 };
 
 Result<TlsIdentity> TlsIdentity::read(const std::string& certificate_file,
@@ -198,14 +210,10 @@ Result<TlsIdentity> TlsIdentity::read(const std::string& certificate_file,
   }
   STACK_OF(X509)* issuers = nullptr;
   SSL_CTX_get0_chain_certs(tls, &issuers);
-  std::vector<const X509*> chain{SSL_CTX_get0_certificate(tls)};
-  for (int i = 0; i < sk_X509_num(issuers); ++i) chain.push_back(sk_X509_value(issuers, i));
-  context->expiry = std::numeric_limits<std::int64_t>::max();
-  for (const X509* each : chain) {
-    context->expiry = std::min(context->expiry, openssl::unix_time(X509_get0_notAfter(each)));
-    context->valid_from =
-        std::max(context->valid_from, openssl::unix_time(X509_get0_notBefore(each)));
-  }
+  context->bundle.push_back(as_bundled(SSL_CTX_get0_certificate(tls)));
+  for (int i = 0; i < sk_X509_num(issuers); ++i)
+    context->bundle.push_back(as_bundled(sk_X509_value(issuers, i)));
+  context->expiry = chain_expiry(context->bundle);
   return TlsIdentity{std::move(context)};
 }
 
@@ -232,10 +240,8 @@ std::int64_t TlsIdentity::expiry() const {
   return context_->expiry;
 }
 
-std::string TlsIdentity::invalid_at(std::int64_t now) const {
-  if (now >= context_->expiry) return "expired on " + utc_text(context_->expiry);
-  if (now < context_->valid_from) return "is not valid before " + utc_text(context_->valid_from);
-  return {};
+std::span<const BundledCertificate> TlsIdentity::bundle() const {
+  return context_->bundle;
 }
 
 struct TlsChannel::State {

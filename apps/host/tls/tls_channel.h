@@ -10,6 +10,7 @@
 #include <span>
 #include <string>
 
+#include "apps/host/tls/certificate_chain.h"
 #include "apps/host/tls/certificates.h"
 #include "core/base/bytes.h"
 #include "core/base/result.h"
@@ -35,8 +36,8 @@ class TlsIdentity {
 
   /// The earliest expiry in the chain, in seconds since 1970.
   std::int64_t expiry() const;
-  /// Why a client would refuse the chain at that time, in seconds since 1970. Empty: it is valid.
-  std::string invalid_at(std::int64_t now) const;
+  /// The certificates that `read` has found, beginning with that of the key.
+  std::span<const BundledCertificate> bundle() const;
 
  private:
   friend class TlsChannel;

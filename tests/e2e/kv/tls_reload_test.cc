@@ -41,6 +41,15 @@ TEST(CertificateReloadTest, AnUnusableCertificateIsRefused) {
   }
   parley::testing::make_tls_files(cluster.folder());
   EXPECT_EQ(run_parley("reload " + cluster.file()).status, 0);
+
+  std::filesystem::create_directory(cluster.folder() / "spare");
+  const std::ifstream spare{
+      parley::testing::make_tls_files(cluster.folder() / "spare", -2).certificate};
+  std::ofstream{files.certificate, std::ios::app} << spare.rdbuf();
+  EXPECT_EQ(run_parley("reload " + cluster.file()).status, 0);
+  const Finished checked = run_parley("config check " + cluster.file());
+  EXPECT_EQ(checked.status, 0);
+  EXPECT_THAT(checked.output, ::testing::HasSubstr("clients that need it cannot connect"));
 }
 
 }  // namespace

@@ -139,5 +139,24 @@ TEST_F(TlsChannelTest, AnUnfitFileIsNamed) {
   EXPECT_EQ(no_key.error().code, ErrorCode::Configuration);
 }
 
+TEST(CertificateChainTest, SpareCertificatesDoNotShortenItsLife) {
+  struct Case {
+    const char* name;
+    std::vector<BundledCertificate> issuers;
+    std::int64_t expiry;
+  };
+  for (Case each : std::vector<Case>{
+           {"alone", {}, 90},
+           {"an intermediate", {{"ca", "root", 0, 60}}, 60},
+           {"out of order", {{"root", "root", 0, 55}, {"ca", "root", 0, 60}}, 55},
+           {"a renewed intermediate", {{"ca", "root", 0, 60}, {"ca", "root", 0, 80}}, 80},
+           {"an old cross-certificate", {{"ca", "old", 0, 40}}, 90},
+           {"an unrelated CA", {{"other", "other", 0, 60}}, 90},
+           {"a cycle", {{"ca", "peer", 0, 80}, {"peer", "ca", 0, 70}}, 70}}) {
+    each.issuers.insert(each.issuers.begin(), {"node", "ca", 50, 90});
+    EXPECT_EQ(chain_expiry(each.issuers), each.expiry) << each.name;
+  }
+}
+
 }  // namespace
 }  // namespace parley::resp
