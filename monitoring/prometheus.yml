@@ -3,11 +3,11 @@
 # Scrapes the nodes that targets.json lists. `parley monitor config FILE` writes both files for a
 # deployment. In the source tree, targets.json has the nodes of configs/kv.toml.
 global:
-  scrape_interval: 5s
   evaluation_interval: 5s
 rule_files:
   - rules/node.yml
 scrape_configs:
   - job_name: parley  # The rules rely on this name.
+    scrape_interval: 5s  # At most 15s: panels compute rates over one minute.
     file_sd_configs:
       - files: [targets.json]

@@ -485,8 +485,12 @@ groups:
           description: "Recipients are not acknowledging its statements; see limits.publications_count_max."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleypublicationsrefused"
 
+      # After a handover, the counters of two backends differ only in their names, which increase()
+      # drops. The label `counter` keeps them apart.
       - alert: ParleyAgreementBroken
-        expr: increase({__name__=~"parley_.+_conflict_total"}[1h]) > 0
+        expr: >-
+          max without (counter) (increase(
+          label_replace({__name__=~"parley_.+_conflict_total"}, "counter", "$1", "__name__", "(.+)")[1h:])) > 0
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} received two different decisions for one position of {{ $labels.exported_instance }}"

@@ -345,6 +345,7 @@ tests:
       - { series: 'parley_kernel_evidence_rejected_total{job="parley", instance="r1", exported_instance="kernel"}', values: "0x10 1x20" }
       - { series: 'parley_kernel_publication_refused_total{job="parley", instance="r1", exported_instance="kernel"}', values: "0x10 1x20" }
       - { series: 'parley_single_paxos_conflict_total{job="parley", instance="r1", exported_instance="kv"}', values: "0x10 1x20" }
+      - { series: 'parley_multi_paxos_conflict_total{job="parley", instance="r1", exported_instance="kv"}', values: "0x5 stale" }
       - { series: 'process_open_fds{job="parley", instance="r1"}', values: "950x30" }
       - { series: 'process_max_fds{job="parley", instance="r1"}', values: "1000x30" }
     alert_rule_test:

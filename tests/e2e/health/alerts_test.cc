@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The alerts of monitoring/rules against the metrics of real nodes in each condition. Every scrape
-// stands for one minute, and promtool evaluates the rules over them.
+// stands for one minute, and promtool evaluates the rules over them. It also evaluates the
+// queries of the dashboard, and fails if one has an error.
+#include <regex>
+
 #include "tests/e2e/health/watched_cluster.h"
 #include "tests/support/directories.h"
 #include "tests/support/faketime.h"
@@ -38,7 +41,8 @@ class AlertsTest : public testing::Test {
                      bool others_may = false) const {
     const std::filesystem::path file = cluster.folder() / "alerts_test.yml";
     std::ofstream out{file};
-    out << "rule_files: [" << source_root() << "/monitoring/rules/node.yml]\n"
+    out << "rule_files: [" << source_root() << "/monitoring/rules/node.yml, "
+        << write_panels_as_rules(cluster) << "]\n"
         << "tests:\n- interval: 1m\n  input_series:\n";
     for (const auto& [series, values] : series_) {
       out << "  - series: '" << series << "'\n    values: '";
@@ -61,6 +65,27 @@ class AlertsTest : public testing::Test {
   }
 
  private:
+  /// Returns the file. Its windows are longer than the panels', so that they hold several scrapes.
+  static std::string write_panels_as_rules(const WatchedCluster& cluster) {
+    nlohmann::json dashboard =
+        nlohmann::json::parse(std::ifstream{source_root() + "/monitoring/dashboards/parley.json"});
+    const std::filesystem::path file = cluster.folder() / "panels.yml";
+    const std::regex job{R"(\$job)"};
+    const std::regex window{R"(\[1m\])"};
+    std::ofstream out{file};
+    out << "groups:\n- name: panels\n  rules:\n";
+    std::size_t count = 0;
+    for (nlohmann::json& panel : dashboard["panels"]) {
+      for (const nlohmann::json& target : panel["targets"]) {
+        const std::string query = std::regex_replace(target["expr"].dump(), job, "parley");
+        out << "  - record: panel_" << ++count
+            << "\n    expr: " << std::regex_replace(query, window, "[4m]") << '\n';
+      }
+    }
+    EXPECT_GT(count, 0U);
+    return file;
+  }
+
   void add_sample(const std::string& node, const std::string& line) {
     const std::size_t value_at = line.rfind(' ') + 1;
     const std::size_t name_end = line.find_first_of("{ ");
@@ -138,6 +163,20 @@ TEST_F(AlertsTest, AnOutageOfABackendWithoutALeader) {
   scrape(cluster, {"r1"});
   expect_firing(cluster,
                 {"ParleyNoQuorum", "ParleyNodeDown", "ParleyNodeNotReady", "ParleyTooFewMembers"});
+}
+
+TEST_F(AlertsTest, AHandoverAndThenAnOutage) {
+  WatchedCluster cluster{"kv.toml"};
+  cluster.start_all();
+  await_all_members(cluster);
+  scrape(cluster, replicas, 2);
+  cluster.edit({{"backend = .*", "backend = { use = \"chain\" }"}});
+  const Finished applied = run_parley("apply " + cluster.file());
+  ASSERT_EQ(applied.status, 0) << applied.output;
+  scrape(cluster, replicas, 2);
+  for (const std::string node : {"r2", "r3"}) cluster.kill_hard(node);
+  scrape(cluster, {"r1"}, 3);
+  expect_firing(cluster, {"ParleyNodeDown"}, true);
 }
 
 TEST_F(AlertsTest, FrequentElections) {
