@@ -120,6 +120,10 @@ void Interpreter::Impl::open_libraries() {
   keep_as("cmsgpack");
   push_redis_library(lua_, redis_);
   keep_as("redis");
+  lua_getfield(lua_, -1, "redis");
+  lua_setfield(lua_, -2, "server");
+  push_os_library(lua_);
+  keep_as("os");
 
   lua_pushvalue(lua_, -1);
   make_read_only(lua_);

@@ -67,6 +67,7 @@ void push_string_library(lua_State* lua);
 /// Adds `find`, `match`, `gmatch` and `gsub` to the table on top of the stack.
 void set_pattern_functions(lua_State* lua);
 void push_math_library(lua_State* lua, LibraryState& state);
+void push_os_library(lua_State* lua);
 void push_bit_library(lua_State* lua);
 void push_struct_library(lua_State* lua);
 void push_json_library(lua_State* lua, JsonOptions& options);

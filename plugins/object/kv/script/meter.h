@@ -42,6 +42,13 @@ class Meter {
   bool succeeded(int status);
 
   bool is_exceeded() const { return budget_ != nullptr && budget_->is_exceeded(); }
+  /// The script's processor time. Without a clock, as in simulation, it is derived from the steps.
+  Duration elapsed() const {
+    constexpr std::uint64_t steps_per_microsecond = 100;
+    if (budget_ == nullptr) return {};
+    if (budget_->clock != nullptr) return budget_->elapsed();
+    return std::chrono::microseconds{budget_->steps / steps_per_microsecond};
+  }
   std::size_t bytes() const { return bytes_; }
   std::size_t growth() const { return bytes_ > bytes_at_start_ ? bytes_ - bytes_at_start_ : 0; }
 

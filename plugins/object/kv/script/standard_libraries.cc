@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Lua's `table`, `string` and `math`, with their work charged.
+// Lua's `table`, `string`, `math` and `os.clock`, with their work charged.
 #include <algorithm>
 #include <cmath>
 
@@ -132,6 +132,12 @@ int seed_random_numbers(lua_State* lua) {
   return 0;
 }
 
+int read_processor_time(lua_State* lua) {
+  charge(lua, 100);
+  lua_pushnumber(lua, std::chrono::duration<double>{Meter::of(lua).elapsed()}.count());
+  return 1;
+}
+
 }  // namespace
 
 void push_table_library(lua_State* lua) {
@@ -167,6 +173,12 @@ void push_string_library(lua_State* lua) {
   make_read_only(lua);
   lua_setfield(lua, -2, "__metatable");
   lua_pop(lua, 2);
+}
+
+void push_os_library(lua_State* lua) {
+  lua_newtable(lua);
+  lua_pushcfunction(lua, read_processor_time);
+  lua_setfield(lua, -2, "clock");
 }
 
 void push_math_library(lua_State* lua, LibraryState& state) {

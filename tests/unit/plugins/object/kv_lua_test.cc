@@ -70,12 +70,24 @@ TEST_F(KvScriptTest, TheLibrariesAgreeWithRedis) {
 }
 
 TEST_F(KvScriptTest, AScriptReachesNothingOutsideOfItself) {
-  for (const char* name : {"os", "io", "debug", "package", "require", "dofile", "loadfile", "print",
+  for (const char* name : {"io", "debug", "package", "require", "dofile", "loadfile", "print",
                            "newproxy", "getfenv", "setfenv"}) {
     EXPECT_MENTIONS(eval(std::string{"return "} + name), "nonexistent global variable");
   }
+  EXPECT_EQ(eval("return os.execute or os.exit or os.getenv or os.remove or os.time"), nil);
   EXPECT_EQ(eval("return loadstring(string.dump(function() end))"), nil);
   EXPECT_MENTIONS(eval("\033Lua"), "bytecode cannot be loaded");
+}
+
+TEST_F(KvScriptTest, ScriptsOfValkeyRun) {
+  say("RPUSH jobs a");
+  for (const char* script :
+       {"return server.call('incr', 'n')", "return #server.call('blpop', 'jobs', 0)[2]",
+        "return not server.call('blpop', 'jobs', 0)",
+        "return not server.call('xread', 'block', 0, 'streams', 's', '$')",
+        "local began = os.clock() while os.clock() - began < 0.001 do end return 1"}) {
+    EXPECT_EQ(eval(script), integer(1)) << script;
+  }
 }
 
 TEST_F(KvScriptTest, AScriptLeavesNothingToTheNext) {
