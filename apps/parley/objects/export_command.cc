@@ -5,15 +5,45 @@
 #include "apps/parley/objects/state_file.h"
 #include "apps/parley/progress_line.h"
 #include "apps/text/quantity.h"
+#include "core/text/text.h"
 
 namespace parley {
 namespace {
 
 constexpr int export_attempts_max = 3;
 
+/// Keeps the end of an RDB file, where the writer names a key that only some servers can load.
+class RdbTail {
+ public:
+  void add(ByteView part) {
+    bytes_ += text_of(part.last(std::min(part.size(), size_max)));
+    bytes_.erase(0, bytes_.size() - std::min(bytes_.size(), size_max));
+  }
+
+  Status check_portable() const {
+    constexpr std::string_view field = "\xFA\x15%needs-wide-listpacks";
+    constexpr std::size_t end_size = 9;
+    const std::size_t at = bytes_.find(field);
+    if (at == std::string::npos) return {};
+    Reader rest{view_of(bytes_).subspan(at + field.size())};
+    const std::string_view key = rest.text();
+    if (rest.remaining() != end_size) return {};
+    return Error{ErrorCode::Configuration,
+                 "the stream " + printable(key) +
+                     " has a field or value of 16378 or 2097146 bytes, which servers encode in two "
+                     "incompatible ways; pass `--format rdb-narrow` for Redis 8.8 or Valkey 9.1, "
+                     "or `--format rdb-wide` for earlier servers"};
+  }
+
+ private:
+  static constexpr std::size_t size_max = 128;
+  std::string bytes_;
+};
+
 /// Returns the size to report. `converter` is null for Parley's own format.
 Result<std::uint64_t> receive_export(const Served& served, HttpBodyStream& stream,
-                                     const RdbConverter* converter, ExportOutput& out) {
+                                     const RdbConverter* converter, ExportFormat format,
+                                     ExportOutput& out) {
   ProgressLine progress{"exporting the state"};
   std::string start;
   while (start.size() < rdb_magic.size()) {
@@ -23,14 +53,16 @@ Result<std::uint64_t> receive_export(const Served& served, HttpBodyStream& strea
   }
   std::uint64_t received = 0;
   bool is_cut = false;
+  RdbTail tail;
   const NextPart next = [&] {
     const ByteView part = received == 0 ? view_of(start) : view_of(stream.next_part());
     received += part.size();
+    tail.add(part);
     is_cut = part.empty() && received < stream.size();
     progress.update(fmt::format("exported {} of {} MiB", received >> 20, stream.size() >> 20));
     return part;
   };
-  // A node of release 0.2.0 ignores the format, and sends its state.
+  // A node of release 0.2.0 ignores the format, and sends its state, as all do for NarrowRdb.
   if (converter != nullptr && !rdb_magic.starts_with(start.substr(0, rdb_magic.size()))) {
     Result<std::uint64_t> written = converter->write(next, out);
     if (!written && is_cut) return Error{ErrorCode::Unavailable, "the connection was lost"};
@@ -41,18 +73,24 @@ Result<std::uint64_t> receive_export(const Served& served, HttpBodyStream& strea
   const Status copied = converter != nullptr ? copy_export(next, stream.size(), out)
                                              : write_state_file(head, next, out);
   if (!copied) return copied.error();
+  if (converter != nullptr && format != ExportFormat::WideRdb) {
+    if (const Status portable = tail.check_portable(); !portable) return portable.error();
+  }
   return stream.size();
 }
 
-int export_to(Served& served, const std::string& file, const RdbConverter* converter) {
+int export_to(Served& served, const std::string& file, const RdbConverter* converter,
+              ExportFormat format) {
+  const bool node_converts = converter != nullptr && format != ExportFormat::NarrowRdb;
   for (int attempt = 1;; ++attempt) {
     ExportOutput out{file};
     if (!out.status()) return fail(out.status().error());
     const HttpAnswer answer = with_progress("reading the state", [&] {
-      return served.client().download(converter != nullptr ? "state?format=rdb" : "state");
+      return served.client().download(node_converts ? "state?format=rdb" : "state");
     });
     if (answer.status != 200) return served.fail_with(answer, "cannot read its state");
-    const Result<std::uint64_t> size = receive_export(served, *answer.stream, converter, out);
+    const Result<std::uint64_t> size =
+        receive_export(served, *answer.stream, converter, format, out);
     if (!size && size.error().code == ErrorCode::Unavailable) {
       if (attempt < export_attempts_max && !is_stream_path(file)) continue;
       return fail(exit_code::unavailable,
@@ -75,11 +113,17 @@ int export_object(const ObjectRequest& request, const std::string& file, ExportF
   const auto opening = Served::open(request);
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   Served& served = *std::get<std::unique_ptr<Served>>(opening);
-  const Result<RdbConverter> converter = served.rdb_converter();
-  if (format == ExportFormat::Rdb && !converter) return fail(converter.error());
+  Result<RdbConverter> converter = served.rdb_converter();
+  if (format != ExportFormat::Parley && format != ExportFormat::RdbIfSupported && !converter)
+    return fail(converter.error());
+  if (format == ExportFormat::NarrowRdb) {
+    auto settings = served.object().object.config.values();
+    settings.emplace("writes_narrow_listpacks", true);
+    converter = RdbConverter::of(served.factory().create(Config{std::move(settings)})).value();
+  }
   if (const Status started = served.start_to_read(); !started) return fail(started.error());
   return export_to(served, file,
-                   format != ExportFormat::Parley && converter ? &*converter : nullptr);
+                   format != ExportFormat::Parley && converter ? &*converter : nullptr, format);
 }
 
 }  // namespace parley

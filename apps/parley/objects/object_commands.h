@@ -19,7 +19,9 @@ struct ObjectRequest {
   bool json = false;                                 ///< Print JSON.
 };
 
-enum class ExportFormat : std::uint8_t { Parley, Rdb, RdbIfSupported };
+/// The last two name the listpacks of the server that will load the file. The other RDB formats
+/// fail for data on which servers disagree.
+enum class ExportFormat : std::uint8_t { Parley, Rdb, RdbIfSupported, WideRdb, NarrowRdb };
 
 int export_object(const ObjectRequest& request, const std::string& file, ExportFormat format);
 /// The file may have either format. With `replace`, an existing state is overwritten.

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include <map>
 #include <memory>
 
 #include "apps/parley/migration/follow_command.h"
@@ -47,11 +48,17 @@ void add_export(CLI::App& objects, Action& action) {
   const auto options = add_object(*verb);
   verb->add_option("file", options->file, "File or pipe to write; - for the standard output")
       ->required();
+  const std::map<std::string, ExportFormat> formats{{"parley", ExportFormat::Parley},
+                                                    {"rdb", ExportFormat::Rdb},
+                                                    {"rdb-narrow", ExportFormat::NarrowRdb},
+                                                    {"rdb-wide", ExportFormat::WideRdb}};
   verb->add_option("--format", options->format,
-                   "parley, or rdb for redis-server (default: rdb if the name ends in .rdb)")
-      ->check(CLI::IsMember({"parley", "rdb"}));
-  verb->callback([&action, options] {
-    ExportFormat format = options->format == "rdb" ? ExportFormat::Rdb : ExportFormat::Parley;
+                   "parley, or rdb for redis-server (default: rdb if the name ends in .rdb). The "
+                   "export says when it needs one of the others")
+      ->check(CLI::IsMember({"parley", "rdb", "rdb-narrow", "rdb-wide"}));
+  verb->callback([&action, options, formats] {
+    ExportFormat format =
+        options->format.empty() ? ExportFormat::Parley : formats.at(options->format);
     if (options->format.empty() && options->file.ends_with(".rdb")) {
       format = ExportFormat::RdbIfSupported;
     }

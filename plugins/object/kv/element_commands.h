@@ -43,7 +43,8 @@ CommandReply run_size(Call& call) {
   if (found.wrong_type) return wrong_type();
   return number_reply(found.value == nullptr
                           ? 0
-                          : found.value->size() - found.value->expired_count(call.keys.now_ms()));
+                          : found.value->size() -
+                                found.value->expired_count(call.keys.expired_to_ms()));
 }
 
 /// HDEL, SREM and ZREM.

@@ -66,6 +66,8 @@ struct State {
   /// A private copy that replays the writes of a Redis server. Nothing expires, because a later
   /// write may extend a deadline that has passed here. The server sends the deletions.
   bool mirrors_redis = false;
+  /// A private copy that writes an RDB file with BackLengths::Narrow (rdb/format.h).
+  bool writes_narrow_listpacks = false;
 
   /// What counts against the quota. Expired keys count until they are removed.
   std::uint64_t memory_used() const {

@@ -8,6 +8,7 @@
 #include "plugins/object/kv/budget.h"
 #include "plugins/object/kv/commands.h"
 #include "plugins/object/kv/limits.h"
+#include "plugins/object/kv/rdb/wide_payloads.h"
 #include "plugins/object/kv/script/preparation.h"
 #include "plugins/object/kv/words.h"
 
@@ -93,7 +94,7 @@ Bytes KeyValues::apply(ByteView method) {
 }
 
 bool KeyValues::needs_preparing(ByteView method) const {
-  return script::may_have_scripts(method);
+  return script::may_have_scripts(method) || rdb::may_have_narrow_payloads(method);
 }
 
 Prepared KeyValues::prepare(ByteView method, std::size_t size_max, PreparationCache& cache) {
@@ -102,6 +103,14 @@ Prepared KeyValues::prepare(ByteView method, std::size_t size_max, PreparationCa
   const auto* const command = std::get_if<CommandView>(&read);
   if (command == nullptr || method.size() + script::Preparation::room_min > size_max) {
     return {.result = apply(method)};
+  }
+  const std::size_t room = size_max - method.size() - script::Preparation::room_min;
+  if (std::optional<Bytes> wide = rdb::may_have_narrow_payloads(method)
+                                      ? rdb::with_wide_payloads(*command, room, meter_for(state_))
+                                      : std::nullopt) {
+    Prepared prepared = prepare(*wide, size_max, cache);
+    if (!prepared.method) prepared.method = std::move(wide);
+    return prepared;
   }
   script::Preparation preparation{*command, size_max - method.size(), cache, clock_};
   Bytes result = run(*command, &preparation);

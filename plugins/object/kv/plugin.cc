@@ -10,9 +10,10 @@ namespace {
 class Factory final : public ObjectFactory {
  public:
   std::unique_ptr<Object> create(const Config& config) const override {
-    // The schema lacks this key, so no deployment can set it. `parley objects import` does.
+    // The schema lacks these keys, so no deployment can set them. `parley objects` does.
     return std::make_unique<KeyValues>(
-        State{.mirrors_redis = config.values().contains("mirrors_redis")});
+        State{.mirrors_redis = config.values().contains("mirrors_redis"),
+              .writes_narrow_listpacks = config.values().contains("writes_narrow_listpacks")});
   }
   LogCompatibility log_compatibility(const Config&) const override {
     return {every_parley_release};

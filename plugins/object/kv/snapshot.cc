@@ -295,7 +295,8 @@ void write_export(const State& state, Bytes& out) {
 }
 
 bool read_snapshot(const NextPart& next, State& state) {
-  State read{.cluster_version = state.cluster_version};
+  State read{.cluster_version = state.cluster_version,
+             .writes_narrow_listpacks = state.writes_narrow_listpacks};
   if (StateReader{next, read, 0, version_with_field_expiry}.read() != ImportResult::Done) {
     return false;
   }

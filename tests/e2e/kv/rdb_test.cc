@@ -134,7 +134,9 @@ TEST_F(RdbTest, AFileOfRedisIsImportedExportedAndDownloaded) {
   expect_same_data(node("r2"));
 
   folder("exported");
-  ASSERT_EQ(objects("export", "exported/dump.rdb").status, 0);
+  EXPECT_THAT(objects("export", "exported/dump.rdb").output, HasSubstr("the stream 'big_stream'"));
+  EXPECT_FALSE(std::filesystem::exists(directory_ / "exported/dump.rdb"));
+  ASSERT_EQ(objects("export --format rdb-wide", "exported/dump.rdb").status, 0);
   expect_redis_loads("exported");
 
   // Each node sends the write that was acknowledged last, whichever node leads.

@@ -10,8 +10,6 @@
 namespace parley::kv::rdb {
 namespace {
 
-constexpr std::size_t payload_version_size = 2;
-constexpr std::size_t payload_footer_size = payload_version_size + checksum_size;
 constexpr std::size_t payload_part_size = std::size_t{1} << 20;
 /// A compressed payload can stand for much more data, and a store may have no quota.
 constexpr std::uint64_t restored_charge_max = std::uint64_t{1} << 30;
@@ -70,9 +68,10 @@ CommandReply restore_payload(Call& call, ByteView body, const ValueRules& rules,
   const std::uint64_t others = call.state.memory_used() - (old == nullptr ? 0 : old->bytes());
   const std::uint64_t room = std::max(call.state.quota, call.state.memory_used()) - others;
   Input in{body, &call.meter};
+  in.assume_wide_back_lengths();  // The leader has converted the others (wide_payloads.h).
   const auto encoding = static_cast<Encoding>(in.byte());
   Value value = read_value(in, encoding, std::min(room, restored_charge_max), rules);
-  if (value.had_idempotent_ids)
+  if (value.had_idempotent_ids && !call.state.mirrors_redis)
     in.fail(Fault::Kind::Unsupported, "the stream has IDs of XADD IDMP, which would be lost");
   if (in.remaining() > 0) in.damaged("more data follows the value");
   if (value.is_empty()) in.damaged("the value has no elements");

@@ -17,6 +17,8 @@ namespace parley::kv::rdb {
 
 inline constexpr std::string_view file_magic = "REDIS";
 inline constexpr std::size_t checksum_size = 8;
+inline constexpr std::size_t payload_version_size = 2;
+inline constexpr std::size_t payload_footer_size = payload_version_size + checksum_size;
 inline constexpr unsigned version_written = 10;  ///< That of Redis 7.0.
 inline constexpr unsigned version_of_redis_7_4 = 12;
 inline constexpr unsigned version_read_max = 14;  ///< That of Redis 8.8.
@@ -70,6 +72,10 @@ enum class Opcode : std::uint8_t {
   End = 255,
 };
 
+// The kinds of node in a ListOfListpacks.
+inline constexpr std::uint64_t node_is_one_element = 1;
+inline constexpr std::uint64_t node_is_packed = 2;
+
 // The flags of a stream entry in a listpack.
 inline constexpr std::int64_t entry_is_deleted = 1;
 inline constexpr std::int64_t entry_has_master_fields = 2;
@@ -77,12 +83,29 @@ inline constexpr std::int64_t entry_has_master_fields = 2;
 /// Continues a CRC-64 with the Jones polynomial. It starts at 0.
 std::uint64_t crc64(std::uint64_t crc, ByteView bytes);
 
-/// The size of the field after a listpack element of this size, by which Redis walks backwards.
-inline std::size_t back_length_size(std::uint64_t element_size) {
-  if (element_size <= 127) return 1;
-  if (element_size < 16'383) return 2;
-  if (element_size < 2'097'151) return 3;
-  return element_size < 268'435'455 ? 4 : 5;
+/// A listpack element ends with its size, by which Redis walks backwards. For the sizes 2^14 - 1,
+/// 2^21 - 1 and 2^28 - 1, that field has a leading zero byte before Redis 8.8 and Valkey 9.1. A
+/// server aborts when it meets the other form.
+enum class BackLengths : std::uint8_t { Wide, Narrow };
+inline constexpr std::size_t ambiguous_element_size_min = 16'383;
+
+inline std::size_t back_length_size(std::uint64_t element_size, BackLengths form) {
+  if (form == BackLengths::Wide && element_size >= ambiguous_element_size_min) ++element_size;
+  std::size_t size = 1;
+  while ((element_size >>= 7) > 0) ++size;
+  return size;
+}
+
+inline bool has_two_back_lengths(std::uint64_t element_size) {
+  return back_length_size(element_size, BackLengths::Wide) !=
+         back_length_size(element_size, BackLengths::Narrow);
+}
+
+/// The byte at `index` of a back-length that has `size` bytes.
+inline std::uint8_t back_length_byte(std::uint64_t element_size, std::size_t size,
+                                     std::size_t index) {
+  return static_cast<std::uint8_t>((element_size >> 7 * (size - 1 - index) & 0x7F) |
+                                   (index == 0 ? 0 : 0x80));
 }
 
 }  // namespace parley::kv::rdb

@@ -96,6 +96,16 @@ std::string_view Input::string(std::string& buffer, std::size_t size_max, std::s
   return fits(text.size(), size_max, what) ? text : std::string_view{};
 }
 
+std::uint64_t Input::skip_string() {
+  const std::uint8_t first = byte();
+  if (first >= 0xC0 && first <= 0xC2) return raw(std::size_t{1} << (first - 0xC0)), 0;
+  if (first != 0xC3) return raw(length_after(first)).size();
+  const std::uint64_t compressed_size = length();
+  const std::uint64_t size = length();
+  raw(compressed_size);
+  return size;
+}
+
 std::string_view Input::decompress(std::string& buffer, std::size_t size_max,
                                    std::string_view what) {
   const std::uint64_t compressed_size = length();
@@ -214,8 +224,20 @@ PackedInput::Element PackedInput::next_of_listpack() {
   } else {
     malformed();
   }
-  in_.raw(back_length_size(in_.offset() - begin));
+  read_back_length(in_.offset() - begin);
   return element;
+}
+
+void PackedInput::read_back_length(std::size_t element_size) {
+  std::size_t size = back_length_size(element_size, BackLengths::Wide);
+  if (outer_.assumes_wide_back_lengths()) return static_cast<void>(in_.raw(size));
+  if (has_two_back_lengths(element_size) && !bytes_.substr(in_.offset()).starts_with('\0')) {
+    narrow_offsets_.push_back(in_.offset());
+    --size;
+  }
+  for (std::size_t i = 0; i < size; ++i) {
+    if (in_.byte() != back_length_byte(element_size, size, i)) malformed();
+  }
 }
 
 std::string_view PackedInput::text() {

@@ -10,6 +10,7 @@
 #include <string>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "core/base/bytes.h"
 #include "plugins/object/kv/meter.h"
@@ -54,6 +55,11 @@ class Input {
 
   /// Charges work, and a buffer that replaces the earlier ones. Fails if the budget is exceeded.
   bool charge(std::uint64_t steps, std::uint64_t buffer_size = 0);
+  /// Skips back-lengths as wide ones without checking them, which is the rule of a logged RESTORE.
+  void assume_wide_back_lengths() { assumes_wide_ = true; }
+  bool assumes_wide_back_lengths() const { return assumes_wide_; }
+  /// Skips a string without decompressing it, and returns its size. A number counts as empty.
+  std::uint64_t skip_string();
   bool ok() const { return !fault_; }
   const std::optional<Fault>& fault() const { return fault_; }
   std::size_t offset() const { return offset_; }
@@ -65,6 +71,7 @@ class Input {
 
   ByteView bytes_;
   Meter* meter_;
+  bool assumes_wide_ = false;
   std::uint64_t largest_buffer_ = 0;
   std::size_t offset_ = 0;
   std::optional<Fault> fault_;
@@ -83,6 +90,9 @@ class PackedInput {
   /// The next element, valid until the next call. Integers are returned in decimal.
   std::string_view text();
   std::int64_t integer();
+  std::string_view bytes() const { return bytes_; }
+  /// The offsets in `bytes` of the back-lengths so far that would be longer in the wide form.
+  const std::vector<std::size_t>& narrow_offsets() const { return narrow_offsets_; }
 
  private:
   struct Element {
@@ -94,6 +104,7 @@ class PackedInput {
   Element next_of_listpack();
   Element next_of_zipmap();
   Element signed_number(std::size_t size);
+  void read_back_length(std::size_t element_size);
   void malformed();
 
   Input& outer_;
@@ -105,6 +116,7 @@ class PackedInput {
   std::uint64_t taken_ = 0;
   std::size_t integer_size_ = 0;  ///< Of an intset.
   std::string digits_;
+  std::vector<std::size_t> narrow_offsets_;
 };
 
 }  // namespace parley::kv::rdb

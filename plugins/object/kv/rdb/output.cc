@@ -84,20 +84,19 @@ void Listpack::integer(std::int64_t number) {
 
 void Listpack::end_element(std::size_t begin) {
   const std::size_t size = elements_.size() - begin;
-  const std::size_t digits = back_length_size(size);
-  for (std::size_t i = digits; i > 0; --i) {
-    Output{elements_}.byte((size >> 7 * (i - 1) & 0x7F) | (i == digits ? 0 : 0x80));
-  }
+  const std::size_t digits = back_length_size(size, out_.form_);
+  for (std::size_t i = 0; i < digits; ++i) elements_.push_back(back_length_byte(size, digits, i));
+  if (has_two_back_lengths(size)) out_.depends_on_form_ = true;
   ++count_;
 }
 
-void Listpack::write_to(Output& out) const {
+void Listpack::finish() {
   const std::size_t size = 4 + 2 + elements_.size() + 1;
-  out.length(size);
-  out.little_endian(size, 4);
-  out.little_endian(std::min<std::size_t>(count_, 0xFFFF), 2);
-  out.raw(text_of(elements_));
-  out.byte(0xFF);
+  out_.length(size);
+  out_.little_endian(size, 4);
+  out_.little_endian(std::min<std::size_t>(count_, 0xFFFF), 2);
+  out_.raw(text_of(elements_));
+  out_.byte(0xFF);
 }
 
 }  // namespace parley::kv::rdb

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <algorithm>
 #include <charconv>
+#include <set>
 #include <utility>
 
 #include "plugins/object/kv/rdb/file.h"
@@ -24,6 +25,15 @@ std::string quoted_text(std::string_view bytes) {
 
 std::string keys_text(std::uint64_t count) {
   return std::to_string(count) + (count == 1 ? " key" : " keys");
+}
+
+/// The ID has nine characters of six bits, followed by a version of ten bits.
+std::string module_name(std::uint64_t id) {
+  constexpr std::string_view alphabet =
+      "ABCDEFGHIJKLMNOPQRSTUVWXYZabcdefghijklmnopqrstuvwxyz0123456789-_";
+  std::string name;
+  for (int shift = 58; shift >= 10; shift -= 6) name += alphabet[id >> shift & 0x3F];
+  return name;
 }
 
 Error needs_collections(std::uint32_t version) {
@@ -58,6 +68,8 @@ class FileReader {
       summary += "; warning: Parley lacks XADD IDMP, so its IDs were left out of " +
                  keys_text(idempotent_count_) + ", such as " + idempotent_key_;
     }
+    for (const std::string& name : modules_)
+      summary += "; warning: the record of the module type '" + name + "' was left out";
     if (is_append_only_base_ && !state_.mirrors_redis) {
       summary +=
           "; warning: this file is only the base of an append-only directory, so later writes are "
@@ -146,8 +158,7 @@ class FileReader {
                                   : "a Redis module has attached data to a key");
         break;
       case Opcode::ModuleData:
-        in_.fail(Fault::Kind::Unsupported,
-                 "it holds data of a Redis module; save a copy without the module");
+        skip_module_record();
         break;
       default:
         if (in_.ok()) read_key(static_cast<Encoding>(first));
@@ -160,6 +171,20 @@ class FileReader {
     const bool is_marker = next() == "aof-base";
     const bool is_set = next() == "1";
     if (in_.ok() && is_marker) is_append_only_base_ = is_set;
+  }
+
+  /// Such a record belongs to no key. It is a sequence of tagged values, so no module is needed.
+  void skip_module_record() {
+    enum Tag : std::uint8_t { End, Signed, Unsigned, Float, Double, String };
+    constexpr std::size_t named_modules_max = 16;
+    const std::uint64_t id = in_.length();
+    for (std::uint64_t tag = in_.length(); tag != End; tag = in_.length()) {
+      if (tag == Signed || tag == Unsigned) in_.length();
+      if (tag == Float || tag == Double) in_.raw(tag == Float ? 4 : 8);
+      if (tag == String) in_.skip_string();
+      if (tag > String) in_.damaged("the record of a module has a value of an unknown kind");
+    }
+    if (in_.ok() && modules_.size() < named_modules_max) modules_.insert(module_name(id));
   }
 
   void skip_lengths(int count) {
@@ -266,6 +291,7 @@ class FileReader {
   ValueRules rules_;
   std::uint64_t idempotent_count_ = 0;
   std::string idempotent_key_;
+  std::set<std::string> modules_;
   bool is_append_only_base_ = false;
   std::uint64_t database_ = 0;
   std::int64_t deadline_ms_ = no_deadline;  ///< Of the next key.

@@ -13,10 +13,6 @@
 namespace parley::kv::rdb {
 namespace {
 
-// How a node of a list holds its elements.
-constexpr std::uint64_t node_is_one_element = 1;
-constexpr std::uint64_t node_is_packed = 2;
-
 /// The elements of a plain encoding: a count, then strings and scores. PackedInput has the same
 /// functions for the packed ones.
 class PlainInput {

@@ -16,9 +16,9 @@ class FileWriter final : public ForeignFileWriter {
 
   bool write_part(std::size_t size, Bytes& bytes) override {
     const std::size_t begin = bytes.size();
-    Output out{bytes};
+    Output out{bytes, state_.writes_narrow_listpacks ? BackLengths::Narrow : BackLengths::Wide};
     const bool more = write_keys(out, size);
-    if (!more) out.opcode(Opcode::End);
+    if (!more) write_end(out);
     checksum_ = crc64(checksum_, ByteView{bytes}.subspan(begin));
     if (!more) out.little_endian(checksum_, checksum_size);
     return more;
@@ -33,7 +33,9 @@ class FileWriter final : public ForeignFileWriter {
     }
     do {
       if (value_ != nullptr) {
-        if (value_->write(out, size - std::min(size, out.size() - begin))) return true;
+        const bool has_more = value_->write(out, size - std::min(size, out.size() - begin));
+        if (out.depends_on_form() && !unportable_key_) unportable_key_ = key_;
+        if (has_more) return true;
         value_.reset();
       } else if (script_) {
         if (script_->key().starts_with(script::library_prefix)) {
@@ -51,6 +53,19 @@ class FileWriter final : public ForeignFileWriter {
       }
     } while (out.size() - begin < size);
     return true;
+  }
+
+  /// Redis logs a field whose name begins with a percent sign, and `parley objects export` looks
+  /// for this one at the end of the file.
+  void write_end(Output& out) const {
+    constexpr std::size_t shown_max = 60;
+    if (unportable_key_) {
+      out.opcode(Opcode::Auxiliary);
+      out.string(state_.writes_narrow_listpacks ? "%needs-narrow-listpacks"
+                                                : "%needs-wide-listpacks");
+      out.string(std::string{"'"}.append(unportable_key_->substr(0, shown_max)).append("'"));
+    }
+    out.opcode(Opcode::End);
   }
 
   void begin_database(Output& out, std::size_t number) {
@@ -73,6 +88,7 @@ class FileWriter final : public ForeignFileWriter {
     out.encoding(encoding_of(entry));
     out.string(entry.key());
     if (entry.collection() == nullptr) return out.string_value(entry.string());
+    key_ = entry.key();
     value_ = collection_writer(entry);
   }
 
@@ -82,6 +98,8 @@ class FileWriter final : public ForeignFileWriter {
   Tree::Cursor script_ = state_.scripts.begin();
   Tree::Cursor at_;
   std::unique_ptr<ValueWriter> value_;
+  std::string_view key_;  ///< Of `value_`.
+  std::optional<std::string_view> unportable_key_;
   std::uint64_t checksum_ = 0;
 };
 

@@ -61,7 +61,7 @@ void write_id_as_lengths(Output& out, streams::Id id) {
 void write_block(Output& out, const Run<Item>& items) {
   const auto signed_of = [](std::uint64_t number) { return static_cast<std::int64_t>(number); };
   const Item master = items[0];
-  Listpack listpack;
+  Listpack listpack{out};
   listpack.integer(signed_of(items.size()));
   listpack.integer(0);  // No entry is deleted.
   listpack.integer(signed_of(master.words_count / 2));
@@ -79,7 +79,7 @@ void write_block(Output& out, const Run<Item>& items) {
   }
   out.length(16);
   write_raw_id(out, master.id);
-  listpack.write_to(out);
+  listpack.finish();
 }
 
 /// Each step writes one record and names the step that follows.

@@ -5,6 +5,8 @@
 
 #include "plugins/object/kv/budget.h"
 #include "plugins/object/kv/quota.h"
+#include "plugins/object/kv/rdb/commands.h"
+#include "plugins/object/kv/rdb/wide_payloads.h"
 #include "plugins/object/kv/server/permissions.h"
 
 namespace parley::kv::script {
@@ -210,7 +212,13 @@ CommandReply Execution::run(Words words) {
     budget_.exceed(Excess::Partition);
     return {};
   }
-  return run_data_command(*spec, words);
+  if (spec->run != rdb::run_restore) return run_data_command(*spec, words);
+  kv::Meter meter = meter_for(call_.state);
+  const std::optional<Bytes> payload = rdb::wide_payload_of(words, meter);
+  budget_.steps += meter.steps() / 2;
+  std::vector<std::string_view> converted{words.begin(), words.end()};
+  if (payload) converted[rdb::restore_payload_index] = text_of(*payload);
+  return run_data_command(*spec, converted);
 }
 
 /// Only the leader knows what a script reads, so the log tells the node of a client that caches the

@@ -8,6 +8,7 @@
 #include "plugins/object/kv/rdb/output.h"
 #include "tests/support/directories.h"
 #include "tests/unit/plugins/object/kv_fixture.h"
+#include "tests/unit/plugins/object/kv_script_fixture.h"
 
 namespace parley::kv::rdb_test {
 namespace {
@@ -137,6 +138,57 @@ TEST_F(KvRdbTest, RestoreTakesFurtherPayloadsOnlyFromClusterVersion5On) {
   }
 }
 
+TEST_F(KvRdbTest, TheRecordOfAModuleIsSkippedWithAWarning) {
+  EXPECT_EQ(read(file_with(
+                binary("\xF7\x44\x00\x02\x01\x03....\x04........\x05\x01s\x00\x00\x01k\x01v"))),
+            "1 key; warning: the record of the module type 'AAAAAAAAB' was left out");
+}
+
+TEST_F(KvRdbTest, AMirrorCountsFieldsThatArePastTheirDeadline) {
+  object = KeyValues{State{.cluster_version = version_with_field_expiry, .mirrors_redis = true}};
+  say("hsetex h pxat 1 fields 1 f v");
+  EXPECT_EQ(say("hlen h"), integer(1));
+}
+
+using KvListpackTest = KvScriptTest;
+
+TEST_F(KvListpackTest, BothFormsOfABackLengthGiveTheSameValueOnEveryReplica) {
+  for (KeyValues* replica : {&leader, &follower}) replica->set_cluster_version(5);
+  const std::pair<std::size_t, std::string> back_lengths[] = {
+      {16'377, "\x7F\xFE"},
+      {16'378, "\x7F\xFF"},
+      {16'378, binary("\x00\xFF\xFF")},
+      {16'379, "\x01\x80\x80"},
+      {2'097'146, "\x7F\xFF\xFF"},
+      {2'097'146, binary("\x00\xFF\xFF\xFF")}};
+  for (const auto& [size, back_length] : back_lengths) {
+    Bytes list{1, rdb::node_is_packed};
+    rdb::Output out{list};
+    const std::size_t listpack_size = size + back_length.size() + 15;
+    out.length(listpack_size);
+    out.little_endian(listpack_size, 4);
+    out.raw(binary("\x02\x00\xF0"));
+    out.little_endian(size, 4);
+    out.raw(std::string(size, 'x') + back_length + "\x81y\x02\xFF");
+    const std::string value{text_of(list)};
+    const std::string payload = with_checksum('\x12' + value + binary("\x0E\x00"));
+    for (const Line& line :
+         {Line{"restore", "k", "0", payload},
+          Line{"parley.exec", "0", "6", "parley.db", "0", "restore", "k", "0", payload},
+          Line{"eval", "redis.call('restore', 'k', 0, ARGV[1])", "0", payload}}) {
+      call(line);
+      EXPECT_EQ(say("rpop k"), text("y")) << size << ' ' << line[0];
+      say("del k");
+    }
+    call({"mset", "restore", "k", "0", payload});
+    EXPECT_EQ(say("strlen 0"), integer(std::ssize(payload)));
+    for (KeyValues* replica : {&leader, &follower})
+      ASSERT_TRUE(replica->read_foreign_file(view_of(file_with("\x12\x01l" + value)), 0).ok());
+    EXPECT_EQ(say("rpop l"), text("y")) << size;
+    say("del l");
+  }
+}
+
 TEST_F(KvRdbTest, AFileIsConvertedFromPartsOfAnySize) {
   const std::string source = "#!lua name=l\nredis.register_function('f', function() end)";
   const std::string strings = file_with(binary("\x00\x01k\x01v\x00\x01j\x01w"));
@@ -219,7 +271,7 @@ TEST_F(KvRdbTest, EveryTruncationAndEveryChangedByteIsRefused) {
 
 TEST_F(KvRdbTest, NamesWhatItCannotHold) {
   EXPECT_THAT(read(file_with("\xF5\x01x")), HasSubstr("library of functions 'x' does not load"));
-  EXPECT_THAT(read(file_with("\xF7\x01")), HasSubstr("data of a Redis module"));
+  EXPECT_THAT(read(file_with("\xF7\x01\x06")), HasSubstr("the record of a module"));
   EXPECT_THAT(read(file_with("\x07\x03k\n\x80\x01")), HasSubstr("'k?\?': its type belongs to a"));
   EXPECT_THAT(read(file_with("\x19\x01k\x01")), HasSubstr("a hash whose fields expire"));
   EXPECT_THAT(read(file_with("\x63\x01k\x01")), HasSubstr("its type 99 is unknown"));
