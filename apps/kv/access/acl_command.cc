@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/kv/access/acl_command.h"
 
+#include "apps/kv/access/inert_rules.h"
 #include "apps/kv/command_words.h"
 
 namespace parley::resp {
@@ -43,7 +44,10 @@ Words acl_query(const PortFacts& facts, const Words& words) {
   if (name == "deluser") return query;
   if (name != "setuser") return {};
   for (std::string& rule : std::span{query}.subspan(3)) {
-    if (!rule.starts_with('>') && !rule.starts_with('<')) continue;
+    if (!rule.starts_with('>') && !rule.starts_with('<')) {
+      rule = without_inert_rules(rule);
+      continue;
+    }
     const CommandReply hash = facts.commands.ask_empty({"PARLEY.RULES", "HASH", rule.substr(1)});
     rule = std::string(1, rule[0] == '>' ? '#' : '!').append(text_in(hash));
   }
