@@ -11,6 +11,11 @@ namespace parley::resp {
 
 class ClientLink : public CallBatcher::Caller {
  public:
+  void answer(std::optional<ByteView> value) final {
+    if (!value || !session().delays_answer(*value)) take_answer(value);
+  }
+  /// Gives the result of its call to the session, and resumes it.
+  virtual void take_answer(std::optional<ByteView> value) = 0;
   /// Code that changes the session from outside must resume the link afterwards.
   virtual Session& session() = 0;
   virtual void resume() = 0;

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// CLIENT PAUSE: the clients of one node whose next command waits until the pause ends. The other
-// nodes go on serving. Pure: time is an argument.
+// CLIENT PAUSE: the clients of one node whose next command waits until the pause ends.
+// Pure: time is an argument.
 #pragma once
 
 #include <map>

@@ -117,6 +117,19 @@ void ClientServices::on_unasked_output(std::uint64_t client) {
   connection->disconnect();
 }
 
+bool ClientServices::answer_after_changes(std::uint64_t client, ByteView result) {
+  // The events that a gateway receives do not tell which revision they have reached.
+  if (replica() == nullptr && follows_events()) return false;
+  barrier_.await([this, client, kept = to_bytes(result)](bool has_caught_up) {
+    if (tracker.mode_of(client) != nullptr) {
+      if (!has_caught_up) tracker.invalidate_all(client);
+      watch_replica();
+    }
+    if (const std::shared_ptr<ClientLink> connection = find(client)) connection->take_answer(kept);
+  });
+  return true;
+}
+
 void ClientServices::review_pause() {
   if (const std::optional<Duration> end = pause.ends_at())
     pause_timer_->start_after(*end - steady_time());

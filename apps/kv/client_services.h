@@ -16,6 +16,7 @@
 #include "apps/kv/expiry_sweeper.h"
 #include "apps/kv/session_host.h"
 #include "apps/kv/subscriber_census.h"
+#include "apps/kv/tracking/replica_barrier.h"
 #include "core/api/event_source.h"
 
 namespace parley::resp {
@@ -51,6 +52,7 @@ class ClientServices : public SessionHost {
   void unblock(std::uint64_t client, const std::string& error) override;
   Session* find_session(std::uint64_t client) override;
   void on_unasked_output(std::uint64_t client) override;
+  bool answer_after_changes(std::uint64_t client, ByteView result) override;
   void review_pause() override;
   bool counts_across_nodes() override { return census_.is_active(); }
   void report_subscriptions(const Ask::Done& done) override { census_.report(done); }
@@ -104,6 +106,7 @@ class ClientServices : public SessionHost {
   ObjectService& service_;
   CallRouter router_;
   SubscriberCensus census_{service_, facts_, subscriptions};
+  ReplicaBarrier barrier_{service_, facts_, *this};
   ExpirySweeper sweeper_{service_, facts_};
   Duration tracking_renewed_at_{};
   EventCursor cursor_;

@@ -2,6 +2,7 @@
 #include "apps/kv/consultation.h"
 
 #include "apps/kv/access/acl_command.h"
+#include "apps/kv/client_control.h"
 #include "apps/kv/client_list.h"
 #include "apps/kv/command_words.h"
 #include "apps/kv/config_command.h"
@@ -14,6 +15,7 @@ namespace {
 /// INFO must also answer during a failover, and then tells what this node knows.
 constexpr Duration info_wait_max = 250ms;
 constexpr Duration client_list_wait_max = 1s;
+constexpr Duration client_control_wait_max = 4s;
 
 /// A follower's replica may lack the keys that this client has just written, so INFO asks the log.
 bool counts_keys_in_log(const PortFacts& facts, SessionHost& host, const Words& words) {
@@ -69,17 +71,21 @@ std::optional<Ask> Consultation::ask_store(const PortFacts& facts, SessionHost& 
 std::optional<Ask> Consultation::ask_peers(SessionHost& host) {
   const bool counts = command->id == OwnCommandId::Info && asks_for_section(words, "Clients");
   const bool lists = command->id == OwnCommandId::Client && equal_words(words[1], "LIST");
-  if (std::exchange(stage, Stage::Peers) == Stage::Peers || (!counts && !lists) ||
+  bool controls = controls_clients(words);
+  if (const auto client = controls ? controlled_client(words) : std::nullopt)
+    controls = host.find_session(*client) == nullptr;
+  if (std::exchange(stage, Stage::Peers) == Stage::Peers || (!counts && !lists && !controls) ||
       !host.has_peers())
     return std::nullopt;
-  return Ask::of_node(
-      [&host, counts, question = counts ? Words{"INFO"} : words](const Ask::Done& done) {
-        host.ask_peers(question, counts ? info_wait_max : client_list_wait_max, done);
-      });
+  const Duration timeout = counts  ? info_wait_max
+                           : lists ? client_list_wait_max
+                                   : client_control_wait_max;
+  return Ask::of_node([&host, timeout, question = counts ? Words{"INFO"} : words](
+                          const Ask::Done& done) { host.ask_peers(question, timeout, done); });
 }
 
 bool Consultation::tolerates_failure() const {
-  return stage == Stage::Peers || command->id == OwnCommandId::Info ||
+  return (stage == Stage::Peers && !controls_clients(words)) || command->id == OwnCommandId::Info ||
          (command->id == OwnCommandId::Config && reads);
 }
 
@@ -89,6 +95,8 @@ void Consultation::take_stored(CommandReply reply) {
 }
 
 CommandReply answer_peer(const PortFacts& facts, SessionHost& host, const Words& question) {
+  if (ControlCaller caller; controls_clients(question))
+    return control_local_clients(facts, host, question, caller);
   return question.size() < 2 ? client_counts(host)
                              : list_clients(facts, host.clients(), question, {});
 }

@@ -2,7 +2,7 @@
 //
 // A command of the port that needs more than this node knows. It first sends one command to the
 // replicated store, then asks the other nodes, and is answered from both. Inside MULTI, the store's
-// command is a part of the transaction, and no other node is asked. Pure.
+// command is a part of the transaction, and no other node is awaited. Pure.
 #pragma once
 
 #include "apps/kv/own_commands.h"

@@ -417,7 +417,21 @@ void Session::forget_skip() {
   if (replies_ == Replies::SkipNext) replies_ = Replies::Skip;
 }
 
+bool Session::delays_answer(ByteView value) {
+  if (tracking_.mode() == nullptr) return false;
+  const bool reflects_keys =
+      std::holds_alternative<Data>(asked_) || std::holds_alternative<Executing>(asked_) ||
+      std::holds_alternative<Attempting>(asked_) || std::holds_alternative<Versions>(asked_) ||
+      std::holds_alternative<Calling>(asked_) || uses_branch();
+  return reflects_keys && (uses_branch() || !is_cluster_failure(value)) &&
+         host_.answer_after_changes(id_, value);
+}
+
 void Session::answer(std::optional<ByteView> value) {
+  if (tracking_.mode() != nullptr) {
+    tracking_.send(host_.tracker.take_before_reply(id_));
+    if (tracking_.mode() == nullptr) return;  // Its unread output has disconnected the client.
+  }
   const bool is_outage = !uses_branch() && !tolerates_failure() &&
                          (is_cluster_failure(value) || data_.has_failed_part(value));
   const bool closes = is_outage && stop_pipeline();

@@ -50,6 +50,8 @@ class Session {
   /// Effect: the call has been answered, by an encoded CallResult or Outcome; or
   /// not at all in time.
   void answer(std::optional<ByteView> value);
+  /// Whether the host has taken the result of the call, to pass it on with its invalidations.
+  bool delays_answer(ByteView value);
   /// Effect: the call was never made.
   void refuse(std::string_view why);
 
@@ -259,11 +261,9 @@ class Session {
   // Other connections, in session_client.cc.
   CommandReply client_info();
   CommandReply client_list(const Consultation& asked);
-  CommandReply kill_clients(const Consultation& asked);
-  CommandReply pause_clients(const Words& words);
+  CommandReply control_clients(const Consultation& asked);
   bool is_paused(const Judged& command) const;
   void show_to_monitors(std::span<const std::string> words);
-  CommandReply unblock_client(const Words& words);
 
   // Consultations, INFO and the timing of commands, in session_info.cc.
   void consult(Consultation asked);

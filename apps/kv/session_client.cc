@@ -1,9 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Session: the subcommands of CLIENT that concern other connections of this node.
+// Session: the subcommands of CLIENT that concern other connections.
 #include <algorithm>
 #include <utility>
 
+#include "apps/kv/client_control.h"
 #include "apps/kv/client_list.h"
 #include "apps/kv/command_words.h"
 #include "apps/kv/session.h"
@@ -19,26 +20,6 @@ void add_running_command(ClientInfo& client, const Words& words) {
   append_reply(encoded, {std::move(request)}, Protocol::Resp2);
   client.requests_bytes += encoded.size();
   client.last_command = lower_case(words[0] + '|' + words[1]);
-}
-
-/// Applies one filter of CLIENT KILL. Returns an error if it is malformed.
-std::optional<CommandReply> keep_clients(std::vector<ClientInfo>& clients, std::string_view filter,
-                                         const std::string& value, const PortFacts& facts) {
-  if (equal_words(filter, "TYPE")) return keep_client_type(clients, value);
-  if (equal_words(filter, "ID")) {
-    const std::int64_t id = integer_of(value).value_or(0);
-    if (id < 1) return failure("ERR client-id should be greater than 0");
-    std::erase_if(clients, [&](const auto& each) { return std::cmp_not_equal(each.id, id); });
-  } else if (equal_words(filter, "ADDR")) {
-    std::erase_if(clients, [&](const auto& each) { return each.address != value; });
-  } else if (equal_words(filter, "LADDR")) {
-    if (value != facts.address) clients.clear();
-  } else if (!equal_words(filter, "USER")) {
-    return failure("ERR syntax error");
-  } else {
-    std::erase_if(clients, [&](const auto& each) { return each.user != value; });
-  }
-  return std::nullopt;
 }
 
 }  // namespace
@@ -79,12 +60,6 @@ CommandReply Session::client_list(const Consultation& asked) {
   return list_clients(facts_, std::move(clients), asked.words, items_in(asked.peers));
 }
 
-CommandReply Session::pause_clients(const Words& words) {
-  CommandReply result = host_.pause.begin(words, host_.steady_time());
-  host_.review_pause();
-  return result;
-}
-
 /// CLIENT UNPAUSE always runs, so that a pause can be ended.
 bool Session::is_paused(const Judged& command) const {
   if (!host_.pause.ends_at() || command.refusal || !authenticated_ || pipeline_.refuses_calls())
@@ -107,53 +82,16 @@ void Session::show_to_monitors(std::span<const std::string> words) {
     host_.monitor.show(host_, database_, peer_, words);
 }
 
-/// CLIENT KILL address, or CLIENT KILL filter value ...
-CommandReply Session::kill_clients(const Consultation& asked) {
+CommandReply Session::control_clients(const Consultation& asked) {
   const Words& words = asked.words;
-  const bool has_user = asked.stored && !items_in(*asked.stored).empty();
-  constexpr std::size_t words_max = 64;
-  const bool by_address = words.size() == 3;
-  const Words filters =
-      by_address ? Words{"ADDR", words[2], "SKIPME", "no"} : Words{words.begin() + 2, words.end()};
-  if (filters.size() % 2 == 1 || filters.size() > words_max) return failure("ERR syntax error");
-  std::vector<ClientInfo> clients = host_.clients();
-  bool skips_self = true;
-  for (std::size_t i = 0; i < filters.size(); i += 2) {
-    const std::string& value = filters[i + 1];
-    if (equal_words(filters[i], "SKIPME")) {
-      skips_self = equal_words(value, "yes");
-      if (!skips_self && !equal_words(value, "no")) return failure("ERR syntax error");
-    } else if (equal_words(filters[i], "USER") && value != default_user && !has_user) {
-      return failure("ERR No such user " + quoted_word(value));
-    } else if (auto refusal = keep_clients(clients, filters[i], value, facts_)) {
-      return *std::move(refusal);
-    }
-  }
-  if (skips_self) std::erase_if(clients, [&](const ClientInfo& each) { return each.id == id_; });
-  for (const ClientInfo& client : clients) {
-    if (client.id == id_) {
-      closing_ = true;
-    } else {
-      host_.disconnect(client.id);
-    }
-  }
-  if (!by_address) return number_reply(clients.size());
-  return clients.empty() ? failure("ERR No such client") : ok_reply();
-}
-
-/// CLIENT UNBLOCK id [TIMEOUT | ERROR]
-CommandReply Session::unblock_client(const Words& words) {
-  const bool with_error = words.size() == 4 && equal_words(words[3], "ERROR");
-  if (words.size() > 4) return failure("ERR syntax error");
-  if (words.size() == 4 && !with_error && !equal_words(words[3], "TIMEOUT")) {
-    return failure("ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
-  }
-  const std::optional<std::int64_t> id = integer_of(words[2]);
-  if (!id) return not_an_integer();
-  const auto client = static_cast<std::uint64_t>(*id);
-  if (!host_.waiters.is_parked(client)) return number_reply(0);
-  host_.unblock(client, with_error ? "UNBLOCKED client unblocked via CLIENT UNBLOCK" : "");
-  return number_reply(1);
+  ControlCaller caller{.id = id_,
+                       .named_user_exists = asked.stored && !items_in(*asked.stored).empty()};
+  const CommandReply own = control_local_clients(facts_, host_, words, caller);
+  if (caller.is_killed) closing_ = true;
+  // The replies of a transaction cannot wait for the other nodes.
+  if (asked.stage != Consultation::Stage::Peers && error_in(own).empty() && host_.has_peers())
+    host_.ask_peers(words, {}, [](std::optional<ByteView> /*answers*/) {});
+  return control_reply(words, own, items_in(asked.peers));
 }
 
 }  // namespace parley::resp

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "apps/kv/access/acl_command.h"
+#include "apps/kv/client_control.h"
 #include "apps/kv/command_words.h"
 #include "apps/kv/config_command.h"
 #include "apps/kv/node_status.h"
@@ -111,9 +112,7 @@ CommandReply Session::client(const Consultation& asked) {
   if (name == "id") return number_reply(id_);
   if (name == "info") return client_info();
   if (name == "list") return client_list(asked);
-  if (name == "kill") return kill_clients(asked);
-  if (name == "pause") return pause_clients(words);
-  if (name == "unpause") return host_.pause.end(), ok_reply();
+  if (controls_clients(words)) return control_clients(asked);
   if (name == "caching") return tracking_.choose_caching(words[2]);
   if (name == "getredir") return {tracking_.redirect()};
   if (name == "trackinginfo") return tracking_.describe();
@@ -122,7 +121,6 @@ CommandReply Session::client(const Consultation& asked) {
     update_caller();
     return result;
   }
-  if (name == "unblock") return unblock_client(words);
   if (name == "reply") return failure("ERR CLIENT REPLY is not allowed inside a transaction");
   if (name == "getname") return name_.empty() ? CommandReply{} : text_reply(name_);
   if (name == "setinfo") return set_information(words);

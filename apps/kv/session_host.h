@@ -174,6 +174,9 @@ class SessionHost {
   virtual Session* find_session(std::uint64_t /*client*/) { return nullptr; }
   /// The session has output that it did not ask for. This may close it.
   virtual void on_unasked_output(std::uint64_t /*client*/) {}
+  /// Passes the result to ClientLink::take_answer once `tracker` knows of every change that it may
+  /// reflect. Returns false if this node cannot tell when that is.
+  virtual bool answer_after_changes(std::uint64_t /*client*/, ByteView /*result*/) { return false; }
   /// To be called after `pause` has begun.
   virtual void review_pause() {}
   virtual std::optional<std::uint64_t> draw_secret() { return std::nullopt; }

@@ -103,6 +103,24 @@ def all_nodes_count_all_clients(servers: Servers) -> None:
     wait_until("none is counted", lambda: ask(port, "PUBSUB CHANNELS") == [])
 
 
+def clients_of_other_nodes_are_controlled(servers: Servers) -> None:
+    leader, one, other = leader_and_followers(servers)
+    client = parked(one, "CLIENT ID\r\nBLPOP nothing 0")
+    expect(ask(other, f"CLIENT UNBLOCK {client.read()}"), "1")
+    expect(client.read(), None)
+    expect(ask(other, "CLIENT PAUSE 600000 WRITE"), "OK")
+    client.send("PING\r\nSET paused 1")
+    expect([client.read(), ask(one, "GET paused")], ["PONG", None])
+    expect([ask(leader, "CLIENT UNPAUSE"), client.read()], ["OK", "OK"])
+    expect(ask(leader, "ACL SETUSER leaver on >secret"), "OK")
+    for request, reply in (("{}", "3"), ("MULTI\r\n{}\r\nEXEC", "OK")):
+        clients = [Client(port, "AUTH leaver secret") for port in servers.ports]
+        expect([each.read() for each in clients], ["OK"] * 3)
+        administrator = Client(one, request.format("CLIENT KILL USER leaver"))
+        expect(administrator.read(), reply)
+        expect([each.read_to_end() for each in clients], [0] * 3)
+
+
 def expiries_and_changes_are_announced(servers: Servers) -> None:
     leader, one, other = leader_and_followers(servers)
     expect(ask(leader, "CONFIG SET notify-keyspace-events Ex"), "OK")
@@ -214,6 +232,7 @@ CHECKS = [
     waiters_are_served_in_order_and_not_after_leaving,
     a_parked_client_can_be_released,
     all_nodes_count_all_clients,
+    clients_of_other_nodes_are_controlled,
     expiries_and_changes_are_announced,
     a_user_has_the_same_rules_everywhere,
     a_slow_subscriber_is_disconnected,

@@ -146,7 +146,7 @@ void Connection::on_writable() {
   advance();
 }
 
-void Connection::answer(std::optional<ByteView> value) {
+void Connection::take_answer(std::optional<ByteView> value) {
   if (!socket_.is_open()) return;
   const auto self = shared_from_this();
   if (value && expected_ > uncharged_bytes) likely_reply_bytes_ = value->size();

@@ -45,7 +45,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
 
   void start();
   /// The call's answer; nullopt: none came in time.
-  void answer(std::optional<ByteView> value) override;
+  void take_answer(std::optional<ByteView> value) override;
   /// The call was not made.
   void refuse(std::string_view why) override;
   void resubmit(Ask ask) override;

@@ -4,6 +4,7 @@
 #include "apps/control/health/heartbeat.h"
 #include "apps/host/links/links.h"
 #include "apps/host/os/entropy.h"
+#include "apps/kv/client_control.h"
 
 namespace parley::resp {
 namespace {
@@ -41,16 +42,19 @@ PrincipalSet PeerQueries::reachable() const {
 
 void PeerQueries::ask(const Words& question, Duration timeout, Ask::Done done) {
   const PrincipalSet awaited = reachable();
+  const bool controls = controls_clients(question);
   if (rounds_.empty()) timer_.start_after(peer_deadline_interval);
-  rounds_.emplace(++last_round_, Round{awaited, SteadyClock::now() + timeout, std::move(done)});
+  rounds_.emplace(++last_round_, Round{awaited, SteadyClock::now() + timeout, std::move(done),
+                                       controls, controls ? awaited : PrincipalSet{}});
   const Bytes content = encode_words(unstamped, question);
-  awaited.for_each([&](PrincipalId peer) { send(peer, last_round_, peer_question, content); });
+  awaited.for_each(
+      [&](PrincipalId peer) { send(peer, last_round_, peer_question, content, controls); });
   parts_.links.flush();
   if (awaited.empty()) finish(last_round_);
 }
 
-void PeerQueries::send(PrincipalId to, std::uint64_t round, std::uint8_t kind,
-                       ByteView content) const {
+void PeerQueries::send(PrincipalId to, std::uint64_t round, std::uint8_t kind, ByteView content,
+                       bool seals) const {
   SharedBytes body = written([&](Writer& out) {
     out.u8(heartbeat_mark);
     out.varint(to.value);
@@ -58,7 +62,25 @@ void PeerQueries::send(PrincipalId to, std::uint64_t round, std::uint8_t kind,
     out.u8(kind);
     out.bytes(content);
   });
-  parts_.links.send(to, {.body = std::move(body), .evidence = {}});
+  SharedBytes evidence =
+      seals ? parts_.links.greeter().seal(to, body).value_or(SharedBytes{}) : SharedBytes{};
+  parts_.links.send(to, {.body = std::move(body), .evidence = std::move(evidence)});
+}
+
+/// A faulty replica of a Byzantine backend must not be able to stop the gateways.
+bool PeerQueries::may_control(PrincipalId peer) const {
+  return std::ranges::none_of(parts_.tables.deployment.objects, [&](const ObjectEntry& object) {
+    return object.is_byzantine() && object.membership.members.contains(peer);
+  });
+}
+
+void PeerQueries::run_controls() {
+  for (const auto& [from, round, words] : std::exchange(controls_, {})) {
+    const CommandReply answer = may_control(from) ? answerer_(words) : CommandReply{};
+    if (reachable().contains(from))
+      send(from, round, peer_answer, encode_command_reply(answer), true);
+  }
+  parts_.links.flush();
 }
 
 bool PeerQueries::on_frame(PrincipalId from, ByteView frame) {
@@ -70,24 +92,39 @@ bool PeerQueries::on_frame(PrincipalId from, ByteView frame) {
   if (kind != peer_question && kind != peer_answer) return false;
   const ByteView content = in.bytes();
   if (!in.ok() || to != parts_.self.value || !peers().contains(from)) return true;
+  const ByteView body = frame.first(frame.size() - in.remaining());
+  const auto is_authentic = [&] { return parts_.links.greeter().verifies(from, body, in.bytes()); };
   if (kind == peer_question) {
     const std::optional<Command> question = decode_command(content);
-    // The driver flushes the links.
-    if (question && reachable().contains(from))
-      send(from, number, peer_answer, encode_command_reply(answerer_(question->words)));
+    if (question && controls_clients(question->words)) {
+      if (is_authentic()) controls_.push_back({from, number, question->words});
+      control_timer_.start_after({});
+    } else if (question && reachable().contains(from)) {
+      // The driver flushes the links.
+      send(from, number, peer_answer, encode_command_reply(answerer_(question->words)), false);
+    }
     return true;
   }
   const auto found = rounds_.find(number);
   if (found == rounds_.end() || !found->second.awaited.contains(from)) return true;
   Round& round = found->second;
   round.awaited.erase(from);
-  if (auto answer = decode_command_reply(content)) round.answers.push_back(*std::move(answer));
+  // Release 0.3.0 takes every question for CLIENT LIST, and so never answers with a number.
+  std::optional<CommandReply> answer = decode_command_reply(content);
+  if (answer && (!round.controls ||
+                 (std::holds_alternative<std::int64_t>(answer->value) && is_authentic()))) {
+    round.answers.push_back(*std::move(answer));
+    round.unconfirmed.erase(from);
+  }
   if (round.awaited.empty()) finish(number);
   return true;
 }
 
 void PeerQueries::finish(std::uint64_t round) {
   Round ended = std::move(rounds_.extract(round).mapped());
+  ended.unconfirmed.for_each([&](PrincipalId peer) {
+    ended.answers.push_back(unconfirmed_by(parts_.tables.deployment.principals[peer.value].name));
+  });
   ended.done(encode_result({CallResultKind::Ok, encode_command_reply({std::move(ended.answers)})}));
 }
 

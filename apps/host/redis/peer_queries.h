@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Asks the Redis ports of the other nodes about their clients, for INFO and CLIENT LIST. Questions
-// travel over the links like heartbeats (apps/control/health/heartbeat.h), so they need no quorum
-// and stay out of the log. They carry no MAC of their own, and therefore change nothing.
+// Asks the Redis ports of the other nodes about their clients. Questions travel over the links like
+// heartbeats (apps/control/health/heartbeat.h), so they need no quorum and stay out of the log.
+// Those that act on clients (apps/kv/client_control.h), and their answers, are authenticated like a
+// handshake.
 //
 //   message = 0xFF to:varint round:u64 kind:u8 content:bytes     kind: 16 Command, 17 CommandReply
 #pragma once
@@ -33,11 +34,22 @@ class PeerQueries {
     PrincipalSet awaited;
     SteadyClock::time_point deadline;
     Ask::Done done;
+    bool controls;
+    PrincipalSet unconfirmed;
     CommandReply::Array answers{};
   };
 
+  struct Control {
+    PrincipalId from;
+    std::uint64_t round;
+    Words words;
+  };
+
   PrincipalSet peers() const;
-  void send(PrincipalId to, std::uint64_t round, std::uint8_t kind, ByteView content) const;
+  void send(PrincipalId to, std::uint64_t round, std::uint8_t kind, ByteView content,
+            bool seals) const;
+  bool may_control(PrincipalId peer) const;
+  void run_controls();
   void finish(std::uint64_t round);
   void on_timer();
 
@@ -46,6 +58,9 @@ class PeerQueries {
   std::map<std::uint64_t, Round> rounds_;
   std::uint64_t last_round_;
   LoopTimer timer_;
+  /// They run in a task of their own, because closing a client calls the driver.
+  std::vector<Control> controls_;
+  LoopTimer control_timer_{parts_.loop, [this] { run_controls(); }};
 };
 
 }  // namespace parley::resp

@@ -185,10 +185,12 @@ void ClientTracking::remember(std::span<const std::string> words) {
 }
 
 void ClientTracking::send_invalidations() {
+  if (mode() != nullptr) send(host_.tracker.take(client_));
+}
+
+void ClientTracking::send(const KeyTracker::Invalidations& owed) {
+  if (!owed.of_all && owed.keys.empty() && owed.by_prefix.empty()) return;
   TrackingMode* const own = mode();
-  if (own == nullptr) return;
-  const KeyTracker::Invalidations owed = host_.tracker.take(client_);
-  if (!owed.of_all && owed.bytes == 0) return;
   if (Session* const target = host_.find_session(own->redirect == 0 ? client_ : own->redirect)) {
     // In RESP2, only a subscriber can tell a message from a reply.
     if (target->protocol() == Protocol::Resp3 || (own->redirect != 0 && target->only_listens())) {

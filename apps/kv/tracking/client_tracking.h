@@ -32,6 +32,8 @@ class ClientTracking {
   void remember(std::span<const std::string> words);
   /// Precondition: the client has no call in flight.
   void send_invalidations();
+  /// Precondition: tracking is on.
+  void send(const KeyTracker::Invalidations& owed);
 
  private:
   std::optional<CommandReply> read_options(const Words& words, TrackingMode& wanted,

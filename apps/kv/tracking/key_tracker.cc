@@ -11,6 +11,10 @@ std::size_t tracked_bytes(std::string_view key) {
   return overhead + key.size();
 }
 
+std::size_t tracked_hash(std::string_view key) {
+  return std::hash<std::string_view>{}(key);
+}
+
 }  // namespace
 
 void KeyTracker::enable(Client client, TrackingMode mode, std::uint64_t revision) {
@@ -40,7 +44,9 @@ TrackingMode* KeyTracker::mode_of(Client client) {
 
 void KeyTracker::remember(Client client, std::string_view key) {
   const auto tracked = clients_.find(client);
-  if (tracked == clients_.end() || tracked->second.keys.contains(key)) return;
+  if (tracked == clients_.end()) return;
+  tracked->second.used_by_call.insert(tracked_hash(key));
+  if (tracked->second.keys.contains(key)) return;
   const auto entry = readers_.try_emplace(std::string{key}).first;
   entry->second.insert(client);
   tracked->second.keys.insert(entry->first);
@@ -105,17 +111,37 @@ void KeyTracker::on_changed(std::string_view key, std::string_view origin, std::
   if (entry == readers_.end()) return;
   for (const Client client : std::vector<Client>(entry->second.begin(), entry->second.end())) {
     if (!concerns(client)) continue;
+    if (Tracked& tracked = clients_.at(client); origin == tracked.mode.own_origin)
+      tracked.used_by_call.insert(tracked_hash(key));
     forget(client, key);
     if (Invalidations* const owed = owe(client, key)) owed->keys.emplace_back(key);
   }
 }
 
 void KeyTracker::on_all_changed(std::uint64_t revision) {
-  for (const Client client : clients(revision == 0 ? UINT64_MAX : revision)) {
-    forget_all(client);
-    clients_.at(client).owed = {.of_all = true};
-    owed_.insert(client);
+  for (const Client client : clients(revision == 0 ? UINT64_MAX : revision)) invalidate_all(client);
+}
+
+void KeyTracker::invalidate_all(Client client) {
+  forget_all(client);
+  clients_.at(client).owed = {.of_all = true};
+  owed_.insert(client);
+}
+
+KeyTracker::Invalidations KeyTracker::take(Client client) {
+  Tracked& tracked = clients_.at(client);
+  tracked.used_by_call.clear();
+  return std::exchange(tracked.owed, {});
+}
+
+KeyTracker::Invalidations KeyTracker::take_before_reply(Client client) {
+  Tracked& tracked = clients_.at(client);
+  Invalidations early;
+  for (std::string& key : std::exchange(tracked.owed.keys, {})) {
+    Invalidations& part = tracked.used_by_call.contains(tracked_hash(key)) ? tracked.owed : early;
+    part.keys.push_back(std::move(key));
   }
+  return early;
 }
 
 std::vector<KeyTracker::Client> KeyTracker::clients(std::uint64_t revision) const {

@@ -2,9 +2,9 @@
 //
 // The keys that the clients of one node have cached, and the invalidations that they are owed.
 //
-// A key is remembered before its read is submitted, and a client gets its invalidations only while
-// it has no call in flight. So whether the node's replica is behind the read or ahead of it, a
-// reply that is out of date is always followed by an invalidation. Pure and bounded.
+// A key is remembered before its read is submitted, and its invalidation waits while that call is
+// in flight. So whether the node's replica is behind the read or ahead of it, a reply that is out
+// of date is always followed by an invalidation. Pure and bounded.
 #pragma once
 
 #include <cstdint>
@@ -62,11 +62,16 @@ class KeyTracker {
   void on_changed(std::string_view key, std::string_view origin, std::uint64_t revision);
   /// `revision` 0 concerns every client.
   void on_all_changed(std::uint64_t revision);
+  void invalidate_all(Client client);
 
   bool has_work() const { return !owed_.empty(); }
   /// The clients that have got an invalidation since the last call.
   std::set<Client> take_owed() { return std::exchange(owed_, {}); }
-  Invalidations take(Client client) { return std::exchange(clients_.at(client).owed, {}); }
+  /// Precondition: the client has no call in flight.
+  Invalidations take(Client client);
+  /// The keys that others have changed, and that the call in flight has not read. As in Redis, the
+  /// client's own changes follow its reply.
+  Invalidations take_before_reply(Client client);
 
   bool empty() const { return clients_.empty(); }
   /// Those that began before the revision.
@@ -84,6 +89,8 @@ class KeyTracker {
     std::uint64_t revision = 0;
     std::set<std::string_view> keys{};  ///< They point into `readers_`.
     Invalidations owed{};
+    /// Hashes of the keys that the latest call has read or changed.
+    std::set<std::size_t> used_by_call{};
   };
 
   void forget(Client client, std::string_view key);

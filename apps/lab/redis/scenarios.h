@@ -27,9 +27,10 @@ void run_workers(RedisWorkload& workload);
 void run_signal(RedisWorkload& workload);
 /// A subscriber gets committed messages in their order, and none from before its subscription.
 void run_subscriber(RedisWorkload& workload);
-/// Every node enforces a user's rules once their change is acknowledged.
+/// Every node enforces a user's rules and CLIENT KILL once they are acknowledged.
 void run_user(RedisWorkload& workload);
-/// A client that tracks a key gets an invalidation when another client changes it.
+/// A client that tracks a key gets an invalidation when it changes: for its own write, with the
+/// reply.
 void run_tracking(RedisWorkload& workload);
 
 struct NamedScenario {

@@ -24,25 +24,74 @@ void delete_user(RedisWorkload& workload, const std::string& user) {
   });
 }
 
+void kill_user(RedisWorkload& workload, const std::string& user, SimulatedClient& client) {
+  workload.send({{"CLIENT", "KILL", "USER", user}}, [&, user](const Exchange& killed) {
+    client.send({{"GET", user}}, workload.draw_timeout(),
+                [&, user, is_killed = all_succeeded(killed)](const Exchange& read) {
+                  expect_of_user(workload, user, !is_killed || !all_succeeded(read),
+                                 "keeps a connection after CLIENT KILL");
+                  client.close();
+                  delete_user(workload, user);
+                });
+  });
+}
+
+void act_as_user(RedisWorkload& workload, const std::string& user) {
+  SimulatedClient& client = workload.connect();
+  client.send({{"AUTH", user, "secret"}, {"GET", user}, {"GET", "forbidden"}},
+              workload.draw_timeout(), [&, user](const Exchange& used) {
+                const std::vector<FlatReply>& replies = used.replies;
+                expect_of_user(workload, user, !replies[0].is_error("WRONGPASS"),
+                               "is unknown after its creation");
+                if (!replies[0].succeeded()) {
+                  client.close();
+                  return delete_user(workload, user);
+                }
+                expect_of_user(workload, user, !replies[1].is_error("NOPERM"),
+                               "cannot read its own key");
+                expect_of_user(workload, user, !replies[2].succeeded(), "reads a forbidden key");
+                kill_user(workload, user, client);
+              });
+}
+
+bool has_received(const SimulatedClient& listener, std::string_view payload) {
+  return std::ranges::count(listener.messages(), payload) > 0;
+}
+
+void expect_invalidation(RedisWorkload& workload, const std::string& key,
+                         const SimulatedClient& listener, const char* when) {
+  // An invalidation of all keys has no payload.
+  workload.expect(RedisCheck::Invalidation,
+                  has_received(listener, key) || has_received(listener, invalidation_channel),
+                  [&] { return "the client that tracks " + key + " got no invalidation " + when; });
+}
+
+/// The reply to PING follows all that the node had sent to the listener when it answered the write.
+void change_own_key(RedisWorkload& workload, const std::string& key, SimulatedClient& reader,
+                    SimulatedClient& listener) {
+  reader.send({{"SET", key, "1"}}, workload.draw_timeout(), [&, key](const Exchange& written) {
+    const bool is_due = all_succeeded(written) && reader.is_at_replica();
+    listener.send({{"PING"}}, workload.draw_timeout(), [&, key, is_due](const Exchange& pinged) {
+      if (is_due && all_succeeded(pinged))
+        expect_invalidation(workload, key, listener, "with the reply to its own write");
+      reader.close();
+      listener.close();
+    });
+  });
+}
+
 /// The message that follows the write shows that the listener's node has seen the write.
 void change_tracked_key(RedisWorkload& workload, const std::string& key, SimulatedClient& reader,
                         SimulatedClient& listener) {
-  workload.send(
-      {{"SET", key, "1"}, {"PUBLISH", key, "written"}}, [&, key](const Exchange& written) {
-        workload.after(300ms, [&, key, is_written = all_succeeded(written)] {
-          const auto got = [&](const std::string& text) {
-            return std::ranges::count(listener.messages(), text) > 0;
-          };
-          if (is_written && reader.is_open() && listener.is_open() && got("written")) {
-            // An invalidation of all keys has no payload.
-            workload.expect(
-                RedisCheck::Invalidation, got(key) || got(std::string{invalidation_channel}),
-                [&] { return "the client that tracks " + key + " got no invalidation"; });
-          }
-          reader.close();
-          listener.close();
-        });
-      });
+  workload.send({{"SET", key, "1"}, {"PUBLISH", key, "written"}}, [&,
+                                                                   key](const Exchange& written) {
+    workload.after(300ms, [&, key, is_written = all_succeeded(written)] {
+      if (is_written && reader.is_open() && listener.is_open() && has_received(listener, "written"))
+        expect_invalidation(workload, key, listener, "after the write of another client");
+      reader.close();
+      listener.close();
+    });
+  });
 }
 
 }  // namespace
@@ -51,20 +100,7 @@ void run_user(RedisWorkload& workload) {
   const std::string user = workload.unique("user");
   workload.send({{"ACL", "SETUSER", user, "on", ">secret", '~' + user, "+@string"}},
                 [&workload, user](const Exchange& created) {
-                  if (!all_succeeded(created)) return;
-                  workload.send({{"AUTH", user, "secret"}, {"GET", user}, {"GET", "forbidden"}},
-                                [&workload, user](const Exchange& used) {
-                                  const std::vector<FlatReply>& replies = used.replies;
-                                  expect_of_user(workload, user, !replies[0].is_error("WRONGPASS"),
-                                                 "is unknown after its creation");
-                                  if (replies[0].succeeded()) {
-                                    expect_of_user(workload, user, !replies[1].is_error("NOPERM"),
-                                                   "cannot read its own key");
-                                    expect_of_user(workload, user, !replies[2].succeeded(),
-                                                   "reads a forbidden key");
-                                  }
-                                  delete_user(workload, user);
-                                });
+                  if (all_succeeded(created)) act_as_user(workload, user);
                 });
 }
 
@@ -85,7 +121,10 @@ void run_tracking(RedisWorkload& workload) {
             {{"CLIENT", "TRACKING", "on", "REDIRECT", std::string{subscribed.replies[0].text()}},
              {"GET", key}},
             workload.draw_timeout(), [&, key, give_up](const Exchange& read) {
-              all_succeeded(read) ? change_tracked_key(workload, key, reader, listener) : give_up();
+              if (!all_succeeded(read)) return give_up();
+              const bool writes_itself = reader.is_at_replica() && workload.below(2) == 0;
+              (writes_itself ? change_own_key : change_tracked_key)(workload, key, reader,
+                                                                    listener);
             });
       });
 }

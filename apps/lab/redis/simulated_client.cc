@@ -56,6 +56,11 @@ void SimulatedClient::finish() {
   workload_.on_exchange_ended();
 }
 
+bool SimulatedClient::is_at_replica() const {
+  const std::shared_ptr<SimulatedLink> link = link_.lock();
+  return link != nullptr && link->port().replica() != nullptr;
+}
+
 bool SimulatedClient::is_parked() const {
   const std::shared_ptr<SimulatedLink> link = link_.lock();
   return link != nullptr && link->session().parked();

@@ -34,6 +34,7 @@ class SimulatedClient {
   bool is_waiting() const { return done_ != nullptr; }
   /// What INFO would tell another client of the same node.
   bool is_parked() const;
+  bool is_at_replica() const;
   /// The payloads that its subscriptions have received.
   const Words& messages() const { return messages_; }
 

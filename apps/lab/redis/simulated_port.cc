@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "apps/kv/client_control.h"
 #include "apps/kv/replica_queries.h"
 #include "apps/kv/served_by_node.h"
 
@@ -31,7 +32,7 @@ Duration SimulatedLink::idle_time() const {
   return port_.steady_time() - written_at_;
 }
 
-void SimulatedLink::answer(std::optional<ByteView> value) {
+void SimulatedLink::take_answer(std::optional<ByteView> value) {
   if (output_) session_.answer(value);
   resume();
 }
@@ -100,6 +101,22 @@ std::shared_ptr<SimulatedLink> SimulatedPort::accept(SimulatedLink::Output outpu
   auto link = std::make_shared<SimulatedLink>(*this, ++last_id_, std::move(output));
   connections_.emplace(last_id_, link);
   return link;
+}
+
+void SimulatedPort::ask_peers(const Words& question, Duration timeout, const Ask::Done& done) {
+  constexpr Duration round_trip = 5ms;
+  const auto answers = std::make_shared<CommandReply::Array>();
+  for (auto& [node, port] : *ports_) {
+    if (&port == this) continue;
+    answers->push_back(unconfirmed_by(port.facts_.node));
+    port.driver_.post([&peer = port, question, answers, index = answers->size() - 1] {
+      (*answers)[index] = answer_peer(peer.facts_, peer, question);
+    });
+  }
+  question_timers_.push_back(driver_.make_timer([answers, done] {
+    done(encode_result({CallResultKind::Ok, encode_command_reply({*answers})}));
+  }));
+  question_timers_.back()->start_after(std::min(timeout, round_trip));
 }
 
 void SimulatedPort::on_crashed() {

@@ -28,9 +28,10 @@ class SimulatedLink final : public ClientLink, public std::enable_shared_from_th
   void close_from_client();
   /// Tells the client that the connection has ended.
   void hang_up();
+  SimulatedPort& port() const { return port_; }
   std::uint64_t calls() const { return calls_; }
 
-  void answer(std::optional<ByteView> value) override;
+  void take_answer(std::optional<ByteView> value) override;
   void refuse(std::string_view why) override;
   void resubmit(Ask ask) override;
   Session& session() override { return session_; }
@@ -68,6 +69,11 @@ class SimulatedPort final : public ClientServices {
   void check_against(std::function<const Object*()> state) { known_state_ = std::move(state); }
   void set_limits(const RequestLimits& limits) { facts_.limits = limits; }
 
+  /// `ports` has this one too, and outlives it. Questions reach them without the modelled network.
+  void set_peers(std::map<PrincipalId, SimulatedPort>& ports) { ports_ = &ports; }
+
+  bool has_peers() override { return ports_ != nullptr; }
+  void ask_peers(const Words& question, Duration timeout, const Ask::Done& done) override;
   PortStatus status() override { return {}; }
   void count_command(bool /*own*/, std::size_t /*index*/) override {}
   void count_error(ErrorKind /*kind*/) override {}
@@ -84,6 +90,8 @@ class SimulatedPort final : public ClientServices {
   std::unique_ptr<ServiceDriver::Timer> check_timer_;
   /// The parked clients that the replica could serve at the last check, and their calls until then.
   std::map<std::uint64_t, std::uint64_t> servable_;
+  std::map<PrincipalId, SimulatedPort>* ports_ = nullptr;
+  std::vector<std::unique_ptr<ServiceDriver::Timer>> question_timers_;
   std::uint64_t last_id_ = 0;
 };
 

@@ -4,6 +4,7 @@
 #include <fstream>
 #include <sstream>
 
+#include "apps/kv/client_control.h"
 #include "apps/kv/replica_queries.h"
 #include "core/base/digest.h"
 #include "tests/support/directories.h"
@@ -100,6 +101,25 @@ TEST_F(UsersTest, RulesCanNameEveryCommandOfThePort) {
   }
 }
 
+TEST_F(UsersTest, RulesAboutWhatParleyLacksAreAcceptedUnlessTheyRestrictSomething) {
+  EXPECT_EQ(
+      say(0, "ACL SETUSER a alldbs +@all -CLUSTER|reset (alldbs +get -@json) '(+xnack +set)'"),
+      "+OK");
+  say(0, "ACL SETUSER b +@all (+get) (+set)");
+  EXPECT_EQ(say(0, "ACL GETUSER a"), say(0, "ACL GETUSER b"));
+  for (const std::string rule : {"-config|sett", "-cluster|", "-", "db=1", "resetdbs", "(", ")"})
+    EXPECT_THAT(say(0, "ACL SETUSER a " + rule), StartsWith("-ERR")) << rule;
+}
+
+TEST(ClientControlTest, ANodeThatDoesNotConfirmIsNamedUnlessTheOnlyClientWasFound) {
+  const CommandReply peers[] = {number_reply(1), unconfirmed_by("r3")};
+  for (const Words& words : {Words{"CLIENT", "KILL", "USER", "u"}, Words{"CLIENT", "PAUSE", "5"}}) {
+    const CommandReply reply = control_reply(words, number_reply(0), peers);
+    EXPECT_THAT(std::get<CommandReply::Failure>(reply.value).text, HasSubstr("by r3;"));
+  }
+  EXPECT_EQ(control_reply({"CLIENT", "KILL", "ID", "7"}, number_reply(0), peers), number_reply(1));
+}
+
 TEST_F(UsersTest, TheStoredFormOfUsersSubscribersAndTurnsStaysTheSame) {
   kv::KeyValues store;
   store.set_cluster_version(5);
@@ -136,6 +156,12 @@ TEST_F(TrackingTest, AnInvalidationNeverOvertakesTheReplyThatItOutdates) {
   }
   say(0, "SET k again");
   EXPECT_EQ(heard(1), "");
+}
+
+TEST_F(TrackingTest, TheInvalidationOfAnotherKeyPrecedesTheReply) {
+  say(1, "CLIENT TRACKING ON; GET k");
+  before_answer = [this] { say(0, "SET k new"); };
+  EXPECT_EQ(say(1, "EXISTS other"), invalidation + " :0");
 }
 
 TEST_F(TrackingTest, AnOwnChangeThatArrivesLateDoesNotEndTheTracking) {
