@@ -10,6 +10,11 @@ parley_add_command_test(e2e_redis_notifications e2e 600
   COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/notifications.py
           --build ${CMAKE_BINARY_DIR}
   NEEDS parley every_plugin)
+parley_add_command_test(e2e_redis_follows e2e 600
+  COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/follows.py
+          --build ${CMAKE_BINARY_DIR} --seeds 8
+  NEEDS parley every_plugin)
+set_tests_properties(e2e_redis_follows PROPERTIES SKIP_RETURN_CODE 3)
 parley_add_command_test(e2e_first_steps e2e 600
   COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/first_steps.py
           ${CMAKE_BINARY_DIR}

@@ -57,6 +57,9 @@ bool subscribes_to_sentinel(const Range& words) {
   return std::ranges::count(words, std::string_view{"+switch-master"}) > 0;
 }
 
+inline constexpr std::uint64_t cluster_slots_count = 16'384;
+std::uint64_t cluster_slot_of(std::string_view key);
+
 // Precondition: the words have the command's arity.
 CommandReply answer_sentinel(const ClusterView& view, const Words& words);
 CommandReply answer_cluster(const ClusterView& view, const Words& words);

@@ -12,22 +12,6 @@ namespace {
 
 constexpr Subcommand cluster_commands[] = {{"info", 2},  {"keyslot", 3}, {"myid", 2},
                                            {"nodes", 2}, {"shards", 2},  {"slots", 2}};
-constexpr std::uint64_t cluster_slots_count = 16'384;
-
-/// The Redis Cluster specification: CRC-16/XMODEM of the key, or of its hash tag.
-std::uint64_t cluster_slot_of(std::string_view key) {
-  const std::size_t open = key.find('{');
-  const std::size_t close = key.find('}', open);
-  if (close != std::string_view::npos && close > open + 1) {
-    key = key.substr(open + 1, close - open - 1);
-  }
-  std::uint32_t crc = 0;
-  for (const char c : key) {
-    crc ^= std::uint32_t{static_cast<unsigned char>(c)} << 8;
-    for (int bit = 0; bit < 8; ++bit) crc = (crc << 1) ^ ((crc & 0x8000) != 0 ? 0x11021 : 0);
-  }
-  return crc % cluster_slots_count;
-}
 
 CommandReply cluster_text(const std::string& text) {
   return {"txt:" + text, CommandReply::Shape::Verbatim};
@@ -105,6 +89,21 @@ std::string cluster_node_line(const ClusterView& view, const ClusterView::Node& 
 }
 
 }  // namespace
+
+/// The Redis Cluster specification: CRC-16/XMODEM of the key, or of its hash tag.
+std::uint64_t cluster_slot_of(std::string_view key) {
+  const std::size_t open = key.find('{');
+  const std::size_t close = key.find('}', open);
+  if (close != std::string_view::npos && close > open + 1) {
+    key = key.substr(open + 1, close - open - 1);
+  }
+  std::uint32_t crc = 0;
+  for (const char c : key) {
+    crc ^= std::uint32_t{static_cast<unsigned char>(c)} << 8;
+    for (int bit = 0; bit < 8; ++bit) crc = (crc << 1) ^ ((crc & 0x8000) != 0 ? 0x11021 : 0);
+  }
+  return crc % cluster_slots_count;
+}
 
 CommandReply answer_cluster(const ClusterView& view, const Words& words) {
   if (auto refusal = check_subcommand(words, cluster_commands)) return *std::move(refusal);

@@ -45,8 +45,9 @@ ensure_redis_source() {
 
 verb_redis() {
   local name=${1:-} options=()
-  [[ $name =~ ^(suite|applications|outages|migration|commands)$ ]] ||
-    fail "redis: expected suite, applications, outages, migration or commands; found '$name'"
+  [[ $name =~ ^(suite|applications|outages|migration|follows|commands)$ ]] ||
+    fail "redis: expected suite, applications, outages, migration, follows or commands; \
+found '$name'"
   shift
   verb_setup
   ensure_redis_server
@@ -58,7 +59,7 @@ verb_redis() {
       ln -sf "$(command -v redis-cli)" "$redis_source/src/redis-cli" # The suite tests it too.
       options=(--source "$redis_source")
       ;;
-    migration) ensure_current_servers ;;
+    migration | follows) ensure_current_servers ;;
     applications | outages)
       ensure_test_applications
       ensure_packages python3-django-redis python3-rq python3-celery ruby-sidekiq

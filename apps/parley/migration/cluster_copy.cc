@@ -2,68 +2,87 @@
 #include "apps/parley/migration/cluster_copy.h"
 
 #include "apps/host/os/entropy.h"
-#include "apps/parley/progress_line.h"
+#include "apps/parley/migration/key_content.h"
 
 namespace parley::migration {
 namespace {
 
 constexpr int batch_refusals_max = 3;
+/// The source buffers the payloads of so many keys.
+constexpr std::size_t dumped_keys_max = 100;
 
-/// A server that is itself a replica cannot add a SELECT to the stream, so the header names the
-/// database, as an integer of one byte.
-std::int64_t stream_database_of(std::string_view rdb_file) {
-  constexpr std::string_view field = "\xFA\x0Erepl-stream-db\xC0";
-  const std::string_view header = rdb_file.substr(0, 256);
-  const std::size_t at = header.find(field);
-  return at == std::string_view::npos ? 0 : Reader{view_of(header.substr(at + field.size()))}.u8();
+/// Returns the writes that give the keys, which are of one database, their values at the source.
+std::vector<RedisWrite> dump_keys(SourceServers& source, std::span<const DatabaseKey> keys) {
+  const bool is_exact = source.has_exact_deadlines();
+  source.select(keys.front().first);
+  for (const auto& [database, key] : keys) {
+    for (const char* command : {"DUMP", KeyDeadline::command(is_exact)})
+      source[source.shard_of(key)].send({command, key});
+  }
+  std::vector<RedisWrite> writes;
+  for (const auto& [database, key] : keys) {
+    RedisConnection& server = source[source.shard_of(key)];
+    const std::array replies{server.read_reply(), server.read_reply()};
+    for (const CommandReply& reply : replies) {
+      if (is_error_reply(reply))
+        server.fail_with_reply("reading the key " + quoted_word(key), reply_string(reply));
+    }
+    std::string payload = reply_string(replies[0]);
+    const std::int64_t deadline_ms = KeyDeadline::of(replies[1], is_exact).ms;
+    const bool is_gone = payload.empty() || deadline_ms < -1;
+    writes.push_back({database, is_gone
+                                    ? Words{"del", key}
+                                    : Words{"restore", key,
+                                            std::to_string(std::max<std::int64_t>(deadline_ms, 0)),
+                                            std::move(payload), "absttl", "replace"}});
+  }
+  source.verify();
+  return writes;
 }
 
 }  // namespace
 
 ClusterCopy::ClusterCopy(Served& served, const client::Options& cluster, bool may_replace)
     : served_(served),
+      cluster_(cluster),
       client_(cluster),
       id_{fmt::format("import-{:x}", random_number())},
       may_replace_(may_replace),
       mirror_(served) {}
 
-int ClusterCopy::load_snapshot(ReplicationEvent snapshot) {
-  const bool had_keys = !mirror_.databases().empty();
-  mirror_.run({0, {"flushall"}});
-  const Result<std::string> summary =
-      with_progress("reading the snapshot", [&] { return mirror_.load(view_of(snapshot.bytes)); });
-  if (!summary)
-    return fail({summary.error().code, "the source's snapshot: " + summary.error().message});
-  if (had_keys && mirror_.databases().empty()) {
-    return fail(exit_code::unavailable,
-                "the source has come back without any key; the cluster keeps the data that it has");
-  }
-  stream_.emplace(stream_database_of(snapshot.bytes));
-  snapshot_offset_ = snapshot.offset;
-  std::string{}.swap(snapshot.bytes);
-  ++changes_;
-  return import_mirror("snapshot of the source: " + *summary);
-}
-
 int ClusterCopy::import_mirror(const std::string& description) {
-  return import_state(served_, {mirror_.exported(), description},
-                      std::exchange(may_replace_, true));
+  const bool replaces = std::exchange(has_imported_, true) || may_replace_;
+  return import_state(served_, {mirror_.exported(), description}, replaces);
 }
 
-int ClusterCopy::apply_writes(std::string_view bytes) {
-  stream_->receive(view_of(bytes));
-  for (std::vector<RedisWrite> writes = stream_->next(); !writes.empty();
-       writes = stream_->next()) {
-    for (RedisWrite& write : writes) {
-      if (!mirror_.is_expiry(write)) ++changes_;
-      if (const Status added = batch_.add(std::move(write)); !added) return fail(added.error());
+int ClusterCopy::copy_keys(SourceServers& source, std::span<const DatabaseKey> keys) {
+  while (!keys.empty()) {
+    std::size_t count = 1;
+    while (count < std::min(keys.size(), dumped_keys_max) && keys[count].first == keys[0].first)
+      ++count;
+    const std::vector<RedisWrite> writes = dump_keys(source, keys.first(count));
+    if (!source.status()) break;
+    for (const RedisWrite& write : writes) {
+      const Status copied = has_imported_ ? batch_.add_as_copy(write) : mirror_.apply(write);
+      if (!copied) return fail(copied.error());
     }
-    if (const int exit = batch_.is_full() ? send_batch() : exit_code::ok; exit != exit_code::ok)
-      return exit;
+    if (const int exit = send_batch(); exit != exit_code::ok) return exit;
+    keys = keys.subspan(count);
   }
-  if (stream_->fault().empty()) return send_batch();
-  return fail(exit_code::bad_source,
-              "a write of the source cannot be read: " + quoted_word(stream_->fault()));
+  return exit_code::ok;
+}
+
+int ClusterCopy::copy_libraries(SourceServers& source) {
+  std::vector<RedisWrite> writes{{0, {"function", "flush"}}};
+  for (const std::string& code : source.libraries())
+    writes.push_back({0, {"function", "load", code}});
+  source.verify();
+  if (!source.status()) return exit_code::ok;
+  for (const RedisWrite& write : writes) {
+    const Status copied = has_imported_ ? batch_.add(write) : mirror_.apply(write);
+    if (!copied) return fail(copied.error());
+  }
+  return send_batch();
 }
 
 /// An import is not subject to the limits of a command, which one large write may exceed.

@@ -2,11 +2,10 @@
 #include "apps/parley/migration/data_comparison.h"
 
 #include <set>
-#include <sstream>
 #include <thread>
 
+#include "apps/kv/reply_encoder.h"
 #include "apps/parley/migration/key_content.h"
-#include "apps/parley/migration/redis_mirror.h"
 #include "apps/parley/progress_line.h"
 
 namespace parley::migration {
@@ -23,42 +22,49 @@ std::string_view difference_between(const KeyContent& source, const KeyContent& 
   return source.deadline != cluster.deadline ? "has another deadline" : "has another value";
 }
 
-std::set<std::string> libraries_of(RedisConnection& server) {
-  server.send({"FUNCTION", "LIST", "WITHCODE"});
-  const CommandReply reply = server.read_reply();
-  // ERR: the server or the backend has no functions.
-  if (is_error_reply(reply) && !reply_string(reply).starts_with("ERR"))
-    server.fail_with_reply("FUNCTION", reply_string(reply));
-  std::set<std::string> sources;
-  for (const CommandReply& library : reply_items(reply))
-    sources.insert(reply_field(library, "library_code"));
-  return sources;
+constexpr const char* libraries_differ = "the libraries of functions differ";
+
+std::string key_description(const DatabaseKey& key) {
+  return fmt::format("key {} in database {}", quoted_word(key.second), key.first);
 }
+
+/// One database of the mirror, with its replies as a server would send them.
+class MirrorPipeline final : public CommandPipeline {
+ public:
+  MirrorPipeline(RedisMirror& mirror, std::int64_t database)
+      : mirror_(mirror), database_(database) {}
+
+  void send(const Words& words) override { sent_.push_back(words); }
+  CommandReply read_reply() override {
+    std::string encoded;
+    resp::append_reply(encoded, mirror_.run({database_, std::move(sent_.front())}),
+                       resp::Protocol::Resp2);
+    sent_.pop_front();
+    std::string_view bytes = encoded;
+    return take_reply(bytes);
+  }
+
+ private:
+  RedisMirror& mirror_;
+  std::int64_t database_;
+  std::deque<Words> sent_;
+};
 
 class DataComparer {
  public:
-  DataComparer(RedisConnection& source, RedisConnection& cluster)
-      : source_(source), cluster_(cluster) {}
+  DataComparer(SourceServers& source, RedisMirror& mirror, RedisConnection& cluster)
+      : source_(source), mirror_(mirror), cluster_(cluster) {}
 
   Result<DataComparison> run() {
-    constexpr std::int64_t version_with_deadlines = 7;
-    has_exact_deadlines_ = leading_number(info_field(source_.require({"INFO", "server"}),
-                                                     "redis_version")) >= version_with_deadlines;
     for (const std::int64_t database : used_databases()) {
       database_ = database;
-      source_.require({"SELECT", std::to_string(database)});
+      source_.select(database);
       cluster_.require({"SELECT", std::to_string(database)});
-      // The cluster returns each key once, unlike Redis, so its keys are counted.
-      scan(cluster_, [&](Words keys) {
-        result_.keys += keys.size();
-        progress_.update(fmt::format("compared {} keys", result_.keys));
-        compare(std::move(keys));
-      });
-      scan(source_, [&](const Words& keys) { compare(absent_in_cluster(keys)); });
+      compare_database();
     }
-    if (libraries_of(source_) != libraries_of(cluster_))
-      result_.differences.emplace_back("the libraries of functions differ");
-    if (!source_.status()) return source_.status().error();
+    compare_libraries();
+    source_.verify();
+    if (const Status read = source_.status(); !read) return read.error();
     if (!cluster_.status()) return cluster_.status().error();
     return result_;
   }
@@ -70,11 +76,7 @@ class DataComparer {
   }
 
   std::set<std::int64_t> used_databases() {
-    std::set<std::int64_t> databases;
-    std::istringstream lines{reply_string(source_.require({"INFO", "keyspace"}))};
-    for (std::string line; std::getline(lines, line);) {
-      if (line.starts_with("db")) databases.insert(leading_number(line.substr(2)));
-    }
+    std::set<std::int64_t> databases = source_.databases();
     constexpr std::int64_t cluster_databases = 16;
     for (std::int64_t database = 0; database < cluster_databases; ++database) {
       cluster_.require({"SELECT", std::to_string(database)});
@@ -83,18 +85,36 @@ class DataComparer {
     return databases;
   }
 
-  void scan(RedisConnection& server, const std::function<void(Words)>& visit) const {
-    for (std::string cursor; cursor != "0" && goes_on();) {
-      const CommandReply reply =
-          server.require({"SCAN", cursor.empty() ? "0" : cursor, "COUNT", "500"});
-      const std::span<const CommandReply> parts = reply_items(reply);
-      if (parts.size() != 2)
-        return server.fail(ErrorCode::Configuration, "its reply to SCAN is malformed");
-      cursor = reply_string(parts[0]);
-      Words keys;
-      for (const CommandReply& key : reply_items(parts[1])) keys.push_back(reply_string(key));
-      visit(std::move(keys));
+  void compare_database() {
+    // The cluster returns each key once, unlike Redis, so its keys are counted.
+    scan_keys(cluster_, [&](const Words& keys) {
+      result_.keys += keys.size();
+      progress_.update(fmt::format("compared {} keys", result_.keys));
+      std::map<std::size_t, Words> by_shard;
+      for (const std::string& key : keys) by_shard[source_.shard_of(key)].push_back(key);
+      for (auto& [shard, its_keys] : by_shard) compare(source_[shard], std::move(its_keys));
+      return goes_on();
+    });
+    for (std::size_t shard = 0; shard < source_.size(); ++shard) {
+      scan_keys(source_[shard], [&](const Words& keys) {
+        compare(source_[shard], absent_in_cluster(keys));
+        return goes_on();
+      });
     }
+  }
+
+  void compare_libraries() {
+    const std::set<std::string> theirs = source_.libraries();
+    if (theirs == libraries_of(cluster_)) return;
+    MirrorPipeline mirror{mirror_, 0};
+    mirror.send({"FUNCTION", "LIST", "WITHCODE"});
+    result_.has_outdated_libraries = theirs != libraries_in(mirror.read_reply());
+    if (!result_.has_outdated_libraries) result_.differences.emplace_back(libraries_differ);
+  }
+
+  bool is_outdated(const std::string& key, const KeyContent& theirs) {
+    MirrorPipeline mirror{mirror_, database_};
+    return theirs.error.empty() && read_key_contents(mirror, {key}, true).front() != theirs;
   }
 
   Words absent_in_cluster(const Words& keys) {
@@ -106,15 +126,20 @@ class DataComparer {
     return absent;
   }
 
-  void compare(Words keys) {
+  void compare(RedisConnection& server, Words keys) {
     for (int reading = 1; !keys.empty() && goes_on(); ++reading) {
       if (reading > 1) std::this_thread::sleep_for(key_reading_pause * (1 << (reading - 2)));
-      const std::vector<KeyContent> theirs = read_key_contents(source_, keys, has_exact_deadlines_);
-      const std::vector<KeyContent> ours = read_key_contents(cluster_, keys, has_exact_deadlines_);
+      const std::vector<KeyContent> theirs =
+          read_key_contents(server, keys, source_.has_exact_deadlines());
+      const std::vector<KeyContent> ours = read_key_contents(cluster_, keys, true);
       Words unequal;
       for (std::size_t i = 0; i < keys.size() && goes_on(); ++i) {
         if (theirs[i] == ours[i] && ours[i].error.empty()) continue;
-        if (reading < key_readings_max) {
+        const bool is_last = reading == key_readings_max;
+        if ((is_last || !(theirs[i].is_expiring() || ours[i].is_expiring())) &&
+            is_outdated(keys[i], theirs[i])) {
+          result_.outdated[{database_, keys[i]}] = theirs[i].fingerprint();
+        } else if (!is_last) {
           unequal.push_back(keys[i]);
         } else {
           report(keys[i], theirs[i], ours[i]);
@@ -125,15 +150,16 @@ class DataComparer {
   }
 
   void report(const std::string& key, const KeyContent& theirs, const KeyContent& ours) {
-    const std::string name = fmt::format("key {} in database {}", quoted_word(key), database_);
-    if (!theirs.error.empty()) source_.fail(ErrorCode::Unavailable, name + ": " + theirs.error);
+    const std::string name = key_description({database_, key});
+    if (!theirs.error.empty())
+      source_[source_.shard_of(key)].fail(ErrorCode::Unavailable, name + ": " + theirs.error);
     if (!ours.error.empty()) cluster_.fail(ErrorCode::Unavailable, name + ": " + ours.error);
     result_.differences.push_back(fmt::format("{} {}", name, difference_between(theirs, ours)));
   }
 
-  RedisConnection& source_;
+  SourceServers& source_;
+  RedisMirror& mirror_;
   RedisConnection& cluster_;
-  bool has_exact_deadlines_ = false;
   std::int64_t database_ = 0;
   DataComparison result_;
   ProgressLine progress_{"comparing both sides"};
@@ -141,8 +167,25 @@ class DataComparer {
 
 }  // namespace
 
-Result<DataComparison> compare_data(RedisConnection& source, RedisConnection& cluster) {
-  return DataComparer{source, cluster}.run();
+void DataComparison::give_up_if_same(const DataComparison& previous) {
+  if (outdated != previous.outdated || has_outdated_libraries != previous.has_outdated_libraries)
+    return;
+  if (std::exchange(has_outdated_libraries, false)) differences.emplace_back(libraries_differ);
+  for (const auto& [key, fingerprint] : std::exchange(outdated, {})) {
+    if (differences.size() < differences_max)
+      differences.push_back(key_description(key) + " differs although it was copied");
+  }
+}
+
+Result<DataComparison> compare_data(SourceServers& source, RedisMirror& mirror,
+                                    const client::Options& cluster) {
+  Result<DataComparison> compared = Error{ErrorCode::Unavailable, "no node has a Redis port"};
+  for (const std::string& place : cluster.nodes) {
+    RedisConnection node{{.place = place, .password = cluster.password, .tls = cluster.tls}};
+    compared = DataComparer{source, mirror, node}.run();
+    if (compared || !source.status()) break;
+  }
+  return compared;
 }
 
 }  // namespace parley::migration

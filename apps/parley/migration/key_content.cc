@@ -6,10 +6,13 @@
 #include <cstdlib>
 #include <deque>
 
+#include "apps/parley/objects/rdb_converter.h"
+
 namespace parley::migration {
 namespace {
 
 constexpr std::int64_t content_page = 200;
+constexpr std::int64_t deadline_slack_ms = 2'000;
 
 /// Redis 6.0 has no exclusive ranges.
 std::string stream_id_after(const std::string& id) {
@@ -22,7 +25,7 @@ std::string stream_id_after(const std::string& id) {
 /// Keeps the requests for many keys in one pipeline. A reply may cause further requests.
 class ContentReader {
  public:
-  explicit ContentReader(RedisConnection& server) : server_(server) {}
+  explicit ContentReader(CommandPipeline& server) : server_(server) {}
 
   void ask(KeyContent& content, Words words) {
     server_.send(words);
@@ -30,7 +33,7 @@ class ContentReader {
   }
 
   void finish() {
-    for (; !asked_.empty() && server_.status(); asked_.pop_front()) {
+    for (; !asked_.empty(); asked_.pop_front()) {
       auto& [content, words] = asked_.front();
       const CommandReply reply = server_.read_reply();
       if (!is_error_reply(reply)) {
@@ -59,8 +62,7 @@ class ContentReader {
       }
       return;
     }
-    content.deadline = reply_string(reply);
-    if (name == "PTTL" && !content.deadline.starts_with('-')) content.deadline.clear();
+    content.deadline = KeyDeadline::of(reply, name != "PTTL");
   }
 
   void on_type(KeyContent& content, const std::string& key, const std::string& type) {
@@ -138,11 +140,38 @@ class ContentReader {
     ask(content, words);
   }
 
-  RedisConnection& server_;
+  CommandPipeline& server_;
   std::deque<std::pair<KeyContent*, Words>> asked_;
 };
 
 }  // namespace
+
+KeyDeadline KeyDeadline::of(const CommandReply& reply, bool is_exact) {
+  const std::int64_t ms = leading_number(reply_string(reply));
+  if (is_exact || ms < 0) return {ms};
+  const auto now_ms = static_cast<std::int64_t>(system_time_ms());
+  return {now_ms + std::min(ms, INT64_MAX - now_ms), false};
+}
+
+bool KeyDeadline::operator==(const KeyDeadline& other) const {
+  if ((is_exact && other.is_exact) || ms < 0 || other.ms < 0) return ms == other.ms;
+  return std::abs(ms - other.ms) <= deadline_slack_ms;
+}
+
+bool KeyContent::is_expiring() const {
+  const std::int64_t soon_ms = static_cast<std::int64_t>(system_time_ms()) + deadline_slack_ms;
+  return (deadline.ms >= 0 && deadline.ms < soon_ms) ||
+         std::ranges::any_of(elements, [&](const auto& element) {
+           return element.first.starts_with('d') && leading_number(element.second) < soon_ms;
+         });
+}
+
+std::size_t KeyContent::fingerprint() const {
+  const std::hash<std::string> hash;
+  std::size_t sum = hash(type) + static_cast<std::size_t>(deadline.ms);
+  for (const auto& [name, value] : elements) sum = (sum * 31 + hash(name)) * 31 + hash(value);
+  return sum;
+}
 
 std::string reply_field(const CommandReply& pairs, std::string_view name) {
   const std::span<const CommandReply> items = reply_items(pairs);
@@ -152,13 +181,13 @@ std::string reply_field(const CommandReply& pairs, std::string_view name) {
   return {};
 }
 
-std::vector<KeyContent> read_key_contents(RedisConnection& server, const Words& keys,
+std::vector<KeyContent> read_key_contents(CommandPipeline& server, const Words& keys,
                                           bool exact_deadlines) {
   std::vector<KeyContent> contents(keys.size());
   ContentReader reader{server};
   for (std::size_t i = 0; i < keys.size(); ++i) {
     reader.ask(contents[i], {"TYPE", keys[i]});
-    reader.ask(contents[i], {exact_deadlines ? "PEXPIRETIME" : "PTTL", keys[i]});
+    reader.ask(contents[i], {KeyDeadline::command(exact_deadlines), keys[i]});
   }
   reader.finish();
   return contents;

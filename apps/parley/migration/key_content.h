@@ -10,19 +10,31 @@
 
 namespace parley::migration {
 
+struct KeyDeadline {
+  std::int64_t ms = -1;  ///< Negative: there is none.
+  bool is_exact = true;  ///< False: it was computed from a lifetime, as Redis 6 reports them.
+
+  static const char* command(bool is_exact) { return is_exact ? "PEXPIRETIME" : "PTTL"; }
+  /// From the reply to that command, which has just arrived.
+  static KeyDeadline of(const CommandReply& reply, bool is_exact);
+  /// An inexact deadline equals those within two seconds of it.
+  bool operator==(const KeyDeadline& other) const;
+};
+
 struct KeyContent {
   std::string type{};
-  std::string deadline{};
+  KeyDeadline deadline{};
   /// By a letter for their kind, followed by a field, a member, an index or an ID.
   std::map<std::string, std::string> elements{};
   std::string error{};  ///< The content is incomplete.
 
+  /// Whether the key or a field is so near its deadline that two servers may disagree about it.
+  bool is_expiring() const;
+  std::size_t fingerprint() const;
   friend bool operator==(const KeyContent&, const KeyContent&) = default;
 };
 
-/// Without `exact_deadlines`, it only records whether a key expires. Redis 6 replicates lifetimes
-/// instead of deadlines.
-std::vector<KeyContent> read_key_contents(RedisConnection& server, const Words& keys,
+std::vector<KeyContent> read_key_contents(CommandPipeline& server, const Words& keys,
                                           bool exact_deadlines);
 
 /// The value after `name` in an array of names and values.

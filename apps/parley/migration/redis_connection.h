@@ -21,6 +21,12 @@ struct RedisAddress {
   std::string user{};
   std::string password{};
   std::optional<client::Tls> tls{};
+
+  /// Another server with the same credentials.
+  RedisAddress at(const std::string& host, const std::string& port) const {
+    const bool is_ipv6 = host.find(':') != std::string::npos;
+    return {(is_ipv6 ? '[' + host + ']' : host) + ':' + port, user, password, tls};
+  }
 };
 
 /// Reads redis://, rediss:// and unix:// URLs. The error does not quote the password.
@@ -37,12 +43,20 @@ std::int64_t leading_number(std::string_view text);
 /// A field of the reply to INFO; empty if it is absent.
 std::string info_field(const CommandReply& info, const std::string& name);
 
-class RedisConnection {
+/// Answers commands in the order in which they were sent.
+class CommandPipeline {
+ public:
+  virtual ~CommandPipeline() = default;
+  virtual void send(const Words& words) = 0;
+  virtual CommandReply read_reply() = 0;
+};
+
+class RedisConnection final : public CommandPipeline {
  public:
   /// Connects and logs in. Any wait ends once `cancelled`, which may be null, is set.
   explicit RedisConnection(const RedisAddress& address,
                            const std::atomic<bool>* cancelled = nullptr);
-  ~RedisConnection();
+  ~RedisConnection() override;
   RedisConnection(const RedisConnection&) = delete;
   RedisConnection& operator=(const RedisConnection&) = delete;
 
@@ -53,9 +67,9 @@ class RedisConnection {
   void fail_with_reply(const std::string& command, const std::string& error);
 
   /// The request leaves with the next read or flush.
-  void send(const Words& words);
+  void send(const Words& words) override;
   void flush();
-  CommandReply read_reply();
+  CommandReply read_reply() override;
   /// An error reply fails the connection.
   CommandReply require(const Words& words);
 

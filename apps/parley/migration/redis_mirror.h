@@ -13,6 +13,8 @@ namespace parley::migration {
 /// A key or another word of the user's, shortened and safe for a terminal.
 std::string quoted_word(std::string_view word);
 
+using DatabaseKey = std::pair<std::int64_t, std::string>;
+
 class RedisMirror {
  public:
   /// Precondition: the object has an RdbConverter.

@@ -3,6 +3,8 @@
 
 #include <sstream>
 
+#include "apps/parley/migration/source_history.h"
+
 namespace parley::migration {
 namespace {
 
@@ -65,6 +67,7 @@ void ReplicationLink::run() {
     receive_writes(server);
     if (is_stopping_) return;
     const Error& error = server.status().error();
+    if (error.code == ErrorCode::BadSource) return push(EventKind::Diverged, error.message);
     if (error.code != ErrorCode::Unavailable) return push(EventKind::Refused, error.message);
     if (unfinished_snapshots_ == snapshot_attempts_max) {
       return push(EventKind::Refused,
@@ -74,7 +77,26 @@ void ReplicationLink::run() {
   }
 }
 
+/// Returns the replication ID under which the server has all that it has sent so far.
+std::string ReplicationLink::check_history(RedisConnection& server) const {
+  if (history_.empty()) return {};
+  const CommandReply info = server.require({"INFO"});
+  if (info_field(info, "loading") == "1")
+    server.fail(ErrorCode::Unavailable, "it is loading its data");
+  if (const std::string why = staleness_of(info); !why.empty())
+    server.fail(ErrorCode::Unavailable, why);
+  std::string history = StreamPosition::of(info).history;
+  if (continues_history(info, {history_, offset_})) return history;
+  if (history == history_ && is_replica_server(info))
+    server.fail(ErrorCode::Unavailable, "it is catching up with its primary");
+  server.fail(ErrorCode::BadSource,
+              "its replication history has changed, as after a restart or a failover, so it may "
+              "have lost writes");
+  return {};
+}
+
 void ReplicationLink::synchronize(RedisConnection& server) {
+  const std::string checked = check_history(server);
   server.require({"REPLCONF", "capa", "eof", "capa", "psync2"});
   // Otherwise Valkey saves in an old format, which fails at a field with a deadline. Redis refuses.
   server.send({"REPLCONF", "version", "9.1.0"});
@@ -87,7 +109,10 @@ void ReplicationLink::synchronize(RedisConnection& server) {
   std::string history;
   std::uint64_t offset = 0;
   words >> answer >> history >> offset;
-  if (answer == "+FULLRESYNC" && words) return receive_snapshot(server, history, offset);
+  if (answer == "+FULLRESYNC" && words) {
+    if (history_.empty() || history == checked) return receive_snapshot(server, history, offset);
+    return server.fail(ErrorCode::Unavailable, "its replication ID has just changed");
+  }
   if (answer != "+CONTINUE" || history_.empty())
     return server.fail_with_reply("PSYNC", line.starts_with('-') ? line.substr(1) : "ERR " + line);
   if (!history.empty()) history_ = history;
@@ -116,7 +141,6 @@ void ReplicationLink::receive_snapshot(RedisConnection& server, std::string hist
   file.resize(file.size() - mark.size() - writes.size());
   history_ = std::move(history);
   offset_ = offset;
-  acknowledged_ = 0;
   unfinished_snapshots_ = 0;
   push(EventKind::Snapshot, std::move(file));
   push(EventKind::Writes, std::move(writes));
@@ -127,7 +151,8 @@ void ReplicationLink::receive_writes(RedisConnection& server) {
   while (server.status() && !is_stopping_) {
     if (const auto now = std::chrono::steady_clock::now(); now >= acknowledges_at) {
       acknowledges_at = now + replication_tick;
-      server.send({"REPLCONF", "ACK", std::to_string(acknowledged_.load())});
+      // FAILOVER promotes the first replica that has acknowledged everything, and WAIT counts it.
+      server.send({"REPLCONF", "ACK", "0"});
       server.flush();
     }
     if (await_room()) push(EventKind::Writes, server.read_available());

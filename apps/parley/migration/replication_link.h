@@ -2,7 +2,7 @@
 //
 // Acts as a replica of a Redis server, on a thread of its own, so that the server neither drops it
 // nor has to buffer writes while the cluster is busy. After a break it asks with PSYNC for the
-// bytes that it has missed.
+// bytes that it has missed, unless the server has lost some that it had sent.
 #pragma once
 
 #include <condition_variable>
@@ -15,7 +15,7 @@
 namespace parley::migration {
 
 struct ReplicationEvent {
-  enum class Kind : std::uint8_t { Snapshot, Writes, Broken, Resumed, Refused };
+  enum class Kind : std::uint8_t { Snapshot, Writes, Broken, Resumed, Refused, Diverged };
 
   Kind kind = Kind::Writes;
   std::string bytes{};       ///< An RDB file, the next bytes of the stream, or an error.
@@ -31,13 +31,12 @@ class ReplicationLink {
   ReplicationLink(const ReplicationLink&) = delete;
   ReplicationLink& operator=(const ReplicationLink&) = delete;
 
-  /// Waits briefly. No event follows Refused.
+  /// Waits briefly. No event follows Refused or Diverged.
   std::optional<ReplicationEvent> next();
-  /// Only what the cluster has committed is acknowledged, so WAIT at the server is truthful.
-  void acknowledge(std::uint64_t offset) { acknowledged_ = offset; }
 
  private:
   void run();
+  std::string check_history(RedisConnection& server) const;
   void synchronize(RedisConnection& server);
   void receive_snapshot(RedisConnection& server, std::string history, std::uint64_t offset);
   void receive_writes(RedisConnection& server);
@@ -51,7 +50,6 @@ class ReplicationLink {
   std::uint64_t offset_ = 0;
   int unfinished_snapshots_ = 0;
 
-  std::atomic<std::uint64_t> acknowledged_{0};
   std::atomic<bool> is_stopping_{false};
   std::mutex mutex_;
   std::condition_variable changed_;

@@ -34,6 +34,12 @@ Status WriteBatch::add(RedisWrite write) {
   return {};
 }
 
+Status WriteBatch::add_as_copy(const RedisWrite& write) {
+  databases_.insert(write.database);
+  copied_.insert(write.words[1]);
+  return mirror_.apply(write);
+}
+
 void WriteBatch::add_probe(std::int64_t database, const std::string& key) {
   const std::string type = reply_string(mirror_.run({database, {"type", key}}));
   if (type == "none") return;
@@ -45,13 +51,13 @@ void WriteBatch::add_probe(std::int64_t database, const std::string& key) {
 }
 
 Status WriteBatch::send(const Commit& commit) {
-  if (commands_.empty()) return {};
+  std::set<std::string> stale = std::exchange(copied_, {});
+  if (commands_.empty()) return stale.empty() ? Status{} : copy_keys(stale, commit);
   const std::vector<Check> checks = std::exchange(checks_, {});
   const CommandReply answer = commit(std::exchange(commands_, {}));
   bytes_ = 0;
   const std::span<const CommandReply> replies = reply_items(answer);
   if (replies.size() != checks.size()) return refused_by_cluster(answer);
-  std::set<std::string> stale;
   for (std::size_t i = 0; i < checks.size(); ++i) {
     const auto& [keys, expected] = checks[i];
     const bool differs = expected ? replies[i] != *expected : is_error_reply(replies[i]);

@@ -23,6 +23,8 @@ class WriteBatch {
 
   /// Applies the write to the mirror.
   Status add(RedisWrite write);
+  /// The same, but the cluster gets the resulting key, which is the first argument.
+  Status add_as_copy(const RedisWrite& write);
   bool is_full() const;
   /// Brings the cluster up to the mirror. After an error, it needs a whole new copy.
   Status send(const Commit& commit);
@@ -39,6 +41,7 @@ class WriteBatch {
   RedisMirror& mirror_;
   std::vector<RedisWrite> commands_;
   std::vector<Check> checks_;  ///< One for each command.
+  std::set<std::string> copied_;
   std::set<std::int64_t> databases_;
   std::size_t bytes_ = 0;
 };

@@ -4,6 +4,27 @@
 #include "apps/service/data_commands.h"
 
 namespace parley::migration {
+namespace {
+
+/// A server replicates an approximate trim as the exact one that it has made. It leaves the LIMIT
+/// in, which replicas ignore and which is an error from a client.
+void drop_trim_limit(Words& words) {
+  if (words[0] != "xadd" && words[0] != "xtrim") return;
+  for (std::ptrdiff_t at = 2; at + 1 < std::ssize(words); ++at) {
+    const auto word = words.begin() + at;
+    const std::string option = resp::lower_case(*word);
+    if (option == "limit") {
+      words.erase(word, word + 2);
+      --at;
+    } else if (option == "maxlen" || option == "minid") {
+      at += word[1] == "=" || word[1] == "~" ? 2 : 1;
+    } else if (option.find_first_of("0123456789*") == 0) {
+      return;  // The fields follow the ID.
+    }
+  }
+}
+
+}  // namespace
 
 Words RedisWrite::addressed() const {
   Words all;
@@ -35,6 +56,7 @@ std::vector<RedisWrite> WriteStream::next() {
                name != "spublish") {
       writes_.push_back({database_, {words.begin(), words.end()}});
       writes_.back().words.front() = name;
+      drop_trim_limit(writes_.back().words);
     }
     if (is_in_transaction_) continue;
     consumed_ = received_ - parser_.buffered();

@@ -170,6 +170,7 @@ TEST_F(RdbTest, AppendOnlyFilesAreReplayedWithoutExpiringKeysOnTheWay) {
       [&] { return shell("cat source/appendonlydir/*.manifest | grep -c seq") == "2\n"; }));
   write_to_source(
       "SELECT 3\nMULTI\nSET kept 1 PX 50\nINCR kept\nPERSIST kept\nEXEC\n"
+      "XADD s MAXLEN ~ 9 LIMIT 100 * limit 1\n"
       "SET gone 1 PX 1\nMULTI\nSET cut 1\nINCR cut\nEXEC\n");
   shell(
       "cp -r source/appendonlydir whole; cat whole/*.rdb >single.aof; "
@@ -193,6 +194,8 @@ TEST_F(RdbTest, ALiveServerIsFollowedThroughBreaksOnBothSides) {
   ASSERT_NO_FATAL_FAILURE(follow("yes"));
   write_to_source("SELECT 3\nINCR count\nCLIENT KILL TYPE replica\nINCR count\n");
   ASSERT_TRUE(follower_says("resumed without a new snapshot"));
+  EXPECT_THAT(shell(redis("source") + " INFO replication"), HasSubstr(",offset=0,"))
+      << "FAILOVER could choose the follower";
   // These writes reach the cluster after the deadline that the server has removed in time.
   follower_->signal(SIGSTOP);
   write_to_source(

@@ -1,0 +1,56 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/parley/migration/follow_console.h"
+
+#include <csignal>
+
+#include "apps/text/quantity.h"
+
+namespace parley::migration {
+namespace {
+
+constinit std::atomic<bool> is_finish_requested{false};
+
+void request_finish(int number) {
+  is_finish_requested = true;
+  static_cast<void>(std::signal(number, SIG_DFL));
+}
+
+}  // namespace
+
+void FollowConsole::begin() {
+  for (const int number : {SIGINT, SIGTERM}) static_cast<void>(std::signal(number, request_finish));
+  on_begin_();
+  say("following; to finish, stop the source's clients and press Ctrl-C");
+}
+
+bool FollowConsole::is_finishing() {
+  return is_finish_requested;
+}
+
+void FollowConsole::say(const std::string& line) {
+  if (std::exchange(last_line_, line) != line) fmt::print(stderr, "{}\n", line);
+}
+
+void FollowConsole::show_progress(const std::string& line) {
+  say(line + (is_finishing() ? "; waiting for the writes to stop (Ctrl-C again aborts)" : ""));
+}
+
+int report_comparison(const Result<DataComparison>& compared) {
+  if (!compared)
+    return fail(exit_code::undecided,
+                "the data was copied, but could not be compared: " + compared.error().message);
+  PARLEY_ASSERT(!compared->needs_copies());
+  for (const std::string& difference : compared->differences) fmt::print("{}\n", difference);
+  if (!compared->differences.empty())
+    return fail(exit_code::check_failed,
+                "the source and the cluster differ; the first differences are listed");
+  fmt::print("the source and the cluster are equal: {}\n", quantity(compared->keys, "key"));
+  return exit_code::ok;
+}
+
+int report_lost_source(const std::string& why) {
+  return fail(exit_code::unavailable,
+              why + ". The cluster keeps the data that it has, and may lack the last writes");
+}
+
+}  // namespace parley::migration

@@ -1,0 +1,15 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Follows a source that sends no replication stream. It copies all keys, and then compares both
+// sides in passes and copies what differs, until a whole pass finds nothing.
+#pragma once
+
+#include "apps/parley/migration/cluster_copy.h"
+#include "apps/parley/migration/follow_console.h"
+
+namespace parley::migration {
+
+/// Returns the exit code.
+int follow_by_scanning(const RedisAddress& address, ClusterCopy& copy, FollowConsole& console);
+
+}  // namespace parley::migration
