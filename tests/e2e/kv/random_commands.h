@@ -92,6 +92,9 @@ class RandomCommands {
     // Newer servers pass a fraction to a command with fewer digits.
     if (peer_ != Peer::Redis7 && words[1].find(" / 3") != std::string::npos)
       words[1] = "return 1 / 3";
+    // Redis 8.8.0 copies a line break into the error of a script, which makes two replies of it.
+    if (peer_ == Peer::Redis8 && words[1].find("error(ARGV[2])") != std::string::npos)
+      std::erase_if(words.back(), [](char c) { return c == '\r' || c == '\n'; });
     return words;
   }
 

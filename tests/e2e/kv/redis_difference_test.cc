@@ -156,13 +156,14 @@ class RedisTypesDifferenceTest : public KvCluster {
   }
 
   void compare_with_current(const std::string& name,
-                            const std::vector<const templates::Lines*>& types) {
+                            const std::vector<const templates::Lines*>& types,
+                            std::size_t rounds = 1) {
     const std::string program =
         build_root() + "/current_servers/" + name + "/bin/" + name + "-server";
     if (!std::filesystem::exists(program))
       GTEST_SKIP() << "SKIPPED: " << program
                    << " is missing; ./dev test installs it with micromamba";
-    compare_with(program, name == "redis" ? Peer::Redis8 : Peer::Valkey9, types, 1);
+    compare_with(program, name == "redis" ? Peer::Redis8 : Peer::Valkey9, types, rounds);
   }
 };
 
@@ -181,7 +182,7 @@ TEST_F(RedisTypesDifferenceTest, TheNewerCommandsOfRedis8HaveTheSameReplies) {
   // The streams are here for the lag of groups. Redis 8 refuses more IDs in XSETID than 7.0 does.
   templates::Lines streams = templates::streams;
   std::erase_if(streams, [](std::string_view line) { return line.starts_with("XSETID"); });
-  compare_with_current("redis", {&templates::newer, &templates::only_in_redis_8, &streams});
+  compare_with_current("redis", {&templates::newer, &templates::only_in_redis_8, &streams}, 2);
 }
 
 std::uint64_t wall_clock_ms() {
