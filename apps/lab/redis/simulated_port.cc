@@ -85,6 +85,7 @@ void SimulatedLink::hang_up() {
 SimulatedPort::SimulatedPort(ObjectService& service, InstanceId object, Duration request_timeout,
                              std::uint64_t seed, ParkedCheck check)
     : ClientServices(service, facts_of_object(service, object)),
+      objects_(service),
       driver_(service.driver()),
       prng_(seed),
       check_(std::move(check)),
@@ -123,6 +124,22 @@ void SimulatedPort::on_crashed() {
   for (const auto& [id, link] : connections_) static_cast<SimulatedLink&>(*link).hang_up();
 }
 
+/// A replica that has stopped advancing may still have an element that was taken since.
+bool SimulatedPort::is_empty_in_later_state(const BlockingCommand& command) const {
+  if (ports_ == nullptr || known_state_) return false;
+  const Object* latest = nullptr;
+  std::uint64_t position = objects_.status(facts_.instance).committed;
+  for (auto& [node, port] : *ports_) {
+    if (port.facts_.instance != facts_.instance || port.replica() == nullptr) continue;
+    const std::uint64_t theirs = port.objects_.status(facts_.instance).committed;
+    if (theirs > position) latest = port.replica();
+    position = std::max(position, theirs);
+  }
+  return latest != nullptr &&
+         std::holds_alternative<CommandReply::Nil>(
+             rehearse(*latest->clone(), command.database, command.words).value);
+}
+
 /// A client cannot tell a lost wake-up from a node that lags, so this compares with the replica.
 void SimulatedPort::check_parked_clients() {
   check_timer_->start_after(parked_check_interval);
@@ -139,7 +156,8 @@ void SimulatedPort::check_parked_clients() {
     const bool is_servable = std::holds_alternative<CommandReply::Array>(reply.value);
     const std::uint64_t calls = static_cast<SimulatedLink&>(*connections_.at(client)).calls();
     if (is_servable) servable_.emplace(client, calls);
-    check_(command.words, is_servable && before.contains(client) && before.at(client) == calls);
+    check_(command.words, is_servable && before.contains(client) && before.at(client) == calls &&
+                              !is_empty_in_later_state(command));
   }
 }
 

@@ -82,7 +82,9 @@ class SimulatedPort final : public ClientServices {
   friend class SimulatedLink;
 
   void check_parked_clients();
+  bool is_empty_in_later_state(const BlockingCommand& command) const;
 
+  ObjectService& objects_;
   ServiceDriver& driver_;
   Prng prng_;
   ParkedCheck check_;
