@@ -3,6 +3,7 @@
 
 #include <fmt/core.h>
 
+#include "apps/control/start/first_contact.h"
 #include "apps/service/coverage_mark.h"
 #include "core/kernel/recovery/history_exchange.h"
 
@@ -123,6 +124,10 @@ void HistoryMonitor::poll() {
   });
   const Duration now = environment_.now();
   for (const InstanceRoute& route : node_.tables().instances) {
+    // The next poll repeats a write that has failed.
+    const histories::ObjectHistory* const history = history_on(node_, route.id);
+    if (history != nullptr && !history->knowing_history().empty())
+      static_cast<void>(record_known_cluster(environment_.directory()).ok());
     Logged& logged = logged_[route.id];
     if (const std::uint64_t id = history_id_on(node_, route.id);
         std::exchange(logged.id, id) != id && id != 0) {

@@ -3,6 +3,7 @@
 
 #include "apps/control/revision/registry_frames.h"
 #include "apps/control/revision/revision_file.h"
+#include "apps/control/start/first_contact.h"
 #include "apps/service/coverage_mark.h"
 #include "core/kernel/node.h"
 #include "oracle/hierarchy/hierarchy_health.h"
@@ -101,6 +102,9 @@ void RevisionControl::on_peer_greeted(PrincipalId peer, ByteView claim) {
   ClusterIdentity claimed;
   read_field(in, claimed);
   identity_.on_claim(peer, in.ok() ? std::optional{claimed} : std::nullopt);
+  // HistoryMonitor repeats a write that has failed.
+  if (in.ok() && !claimed.known.empty() && identity_.own().known.empty())
+    static_cast<void>(record_known_cluster(environment_.directory()).ok());
 }
 
 bool RevisionControl::on_frame(PrincipalId from, ByteView frame) {

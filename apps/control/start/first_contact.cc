@@ -8,6 +8,7 @@ namespace parley {
 namespace {
 
 constexpr std::string_view contact_file = "contact";
+constexpr std::string_view known_cluster_file = "cluster.known";
 constexpr std::string_view contact_none = "none\n";
 constexpr std::string_view contact_made = "made\n";
 
@@ -35,6 +36,16 @@ Status record_new_directory(const FilePath& directory, const Boot& boot) {
 Status record_contact(const FilePath& directory) {
   if (read_contact(directory) != Contact::None) return {};
   return (directory / contact_file).replace(view_of(contact_made));
+}
+
+Status record_known_cluster(const FilePath& directory) {
+  if (!(directory / "cluster.toml").is_file() || knows_cluster(directory)) return {};
+  return (directory / known_cluster_file).replace({});
+}
+
+bool knows_cluster(const FilePath& directory) {
+  return (directory / known_cluster_file).is_file() ||
+         !revision::read_history_ids(directory).empty();
 }
 
 }  // namespace parley

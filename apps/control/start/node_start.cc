@@ -6,6 +6,7 @@
 #include "apps/control/repair/recovery_steps.h"
 #include "apps/control/revision/erasure.h"
 #include "apps/control/revision/revision_file.h"
+#include "apps/control/start/first_contact.h"
 #include "apps/control/start/first_document.h"
 #include "core/kernel/recovery/policy.h"
 
@@ -64,8 +65,8 @@ Status keep_document(const FilePath& directory, const std::string& content) {
 std::optional<std::string> document_in_place_of(const std::optional<ClusterRecord>& of_file,
                                                 const FilePath& directory) {
   const Result<std::string> kept = (directory / kept_document_file).read();
-  // A directory that never joined a history may have been made from a wrong file.
-  if (revision::read_history_ids(directory).empty()) return read_fetched_document(directory);
+  // A directory that knows of no history may have been made from a wrong file.
+  if (!knows_cluster(directory)) return read_fetched_document(directory);
   const bool fits = of_file && check_directory(directory, *of_file);
   return kept && !fits ? std::optional{*kept} : std::nullopt;
 }

@@ -126,7 +126,8 @@ TEST(NodeCoverageTest, FaultsAroundTheFoundingNeitherSplitNorStopACluster) {
       {{store, store}, {734}},
       {{store, "apply/five_members", "apply/other_members"}, {860, 888, 919}},
       {{"apply/program", "apply/program"}, {8909, 9230, 9389}},
-      {{"apply/vertical_paxos", "apply/primary_backup"}, {7248}}};
+      {{"apply/primary_backup", "apply/chain"}, {5751}},
+      {{"apply/vertical_paxos", "apply/primary_backup"}, {7248, 8262, 8387}}};
   for (const auto& [deployments, seeds] : rows) {
     const SimulatedDeployment lab = changing_cluster(deployments, {.digest = false});
     for (const std::uint64_t seed : seeds) {
