@@ -175,8 +175,7 @@ def follow_generated_writes(trial: Trial, seed: int) -> None:
 
 
 def a_source_that_lost_writes_does_not_overwrite_the_copy(trial: Trial) -> None:
-    for options in ([], WITHOUT_PSYNC):
-        source = trial.server(*options)
+    for source in (trial.server(), trial.server(*WITHOUT_PSYNC)):
         pipeline(source.port, [["SET", "saved", "1"], ["SAVE"], ["SET", "lost", "1"]])
         trial.follow(source)
         source.kill(0)

@@ -55,7 +55,7 @@ class GeneratedWrites:
         near = self.draw.randint(-1, 1)
         text = "x" * (self.draw.choice(SIZES) + near)
         number = self.draw.choice([-1, 1]) * 2 ** self.draw.choice(BITS) + near
-        return self.draw.choice([text, str(number), *"ab123"])
+        return self.draw.choice([text, str(number), "a", "b", "1", "2", "3"])
 
     def fill(self) -> list[list[str]]:
         """Gives every type a key with elements, so that most commands have an effect."""

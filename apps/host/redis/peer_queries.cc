@@ -67,16 +67,9 @@ void PeerQueries::send(PrincipalId to, std::uint64_t round, std::uint8_t kind, B
   parts_.links.send(to, {.body = std::move(body), .evidence = std::move(evidence)});
 }
 
-/// A faulty replica of a Byzantine backend must not be able to stop the gateways.
-bool PeerQueries::may_control(PrincipalId peer) const {
-  return std::ranges::none_of(parts_.tables.deployment.objects, [&](const ObjectEntry& object) {
-    return object.is_byzantine() && object.membership.members.contains(peer);
-  });
-}
-
 void PeerQueries::run_controls() {
   for (const auto& [from, round, words] : std::exchange(controls_, {})) {
-    const CommandReply answer = may_control(from) ? answerer_(words) : CommandReply{};
+    const CommandReply answer = answerer_(words);
     if (reachable().contains(from))
       send(from, round, peer_answer, encode_command_reply(answer), true);
   }

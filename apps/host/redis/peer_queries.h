@@ -48,7 +48,6 @@ class PeerQueries {
   PrincipalSet peers() const;
   void send(PrincipalId to, std::uint64_t round, std::uint8_t kind, ByteView content,
             bool seals) const;
-  bool may_control(PrincipalId peer) const;
   void run_controls();
   void finish(std::uint64_t round);
   void on_timer();

@@ -83,10 +83,11 @@ void Listpack::integer(std::int64_t number) {
 }
 
 void Listpack::end_element(std::size_t begin) {
-  const std::size_t size = elements_.size() - begin;
-  const std::size_t digits = back_length_size(size, out_.form_);
-  for (std::size_t i = 0; i < digits; ++i) elements_.push_back(back_length_byte(size, digits, i));
-  if (has_two_back_lengths(size)) out_.depends_on_form_ = true;
+  const std::size_t element_size = elements_.size() - begin;
+  const std::size_t size = back_length_size(element_size, out_.form_);
+  for (std::size_t i = 0; i < size; ++i)
+    elements_.push_back(back_length_byte(element_size, size, i));
+  if (has_two_back_lengths(element_size)) out_.depends_on_form_ = true;
   ++count_;
 }
 

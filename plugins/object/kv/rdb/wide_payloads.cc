@@ -58,9 +58,9 @@ void visit_large_listpacks(ByteView payload, Visit visit) {
 void write_widened(const PackedInput& listpack, Output& out) {
   const std::string_view bytes = listpack.bytes();
   const std::size_t size = bytes.size() + listpack.narrow_offsets().size();
-  std::size_t copied = 4;
   out.length(size);
-  out.little_endian(size, copied);
+  out.little_endian(size, 4);
+  std::size_t copied = 4;
   for (const std::size_t offset : listpack.narrow_offsets()) {
     out.raw(bytes.substr(copied, offset - copied));
     out.big_endian(0x00FF, 2);  // In place of 0x7F.
