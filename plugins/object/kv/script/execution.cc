@@ -37,6 +37,20 @@ CommandReply wrong_word_count() {
   return error("Wrong number of args calling Redis command from script");
 }
 
+/// Redis lets scripts call some blocking commands, which then do not wait.
+std::optional<CommandReply> refuse_blocking(const CommandSpec& spec, Words words) {
+  if (spec.name.ends_with("mpop")) return std::nullopt;
+  if (!spec.name.starts_with("xread")) return not_allowed();
+  for (std::size_t i = 1; i < words.size() && !is_word(words[i], "streams"); ++i) {
+    if (is_word(words[i], "block")) {
+      return error(std::string{spec.name} +
+                   " command is not allowed with BLOCK option from scripts");
+    }
+    if (is_word(words[i], "group")) i += 2;
+  }
+  return std::nullopt;
+}
+
 CommandReply refusal_of(const Budget& budget, std::size_t room) {
   const Excess excess = budget.excess;
   if (excess == Excess::Quota) return out_of_memory();
@@ -203,10 +217,12 @@ CommandReply Execution::run(Words words) {
                : error("Unknown Redis command called from script");
   }
   if (!has_arity(*spec, words.size())) return wrong_word_count();
-  // A blocking command has the flag as in Redis 7.0, but runs without waiting as in later versions.
-  if ((spec->flags & (not_in_scripts | blocks)) == not_in_scripts ||
-      spec->name.starts_with("parley."))
+  if ((spec->flags & not_in_scripts) != 0 || spec->name.starts_with("parley."))
     return not_allowed();
+  if ((spec->flags & blocks) != 0) {
+    if (std::optional<CommandReply> refusal = refuse_blocking(*spec, words))
+      return *std::move(refusal);
+  }
   const std::string_view partition = text_of(call_.state.partition.view());
   if (!partition.empty() && !stays_within(partition, words)) {
     budget_.exceed(Excess::Partition);

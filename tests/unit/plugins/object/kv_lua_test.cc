@@ -80,11 +80,8 @@ TEST_F(KvScriptTest, AScriptReachesNothingOutsideOfItself) {
 }
 
 TEST_F(KvScriptTest, ScriptsOfValkeyRun) {
-  say("RPUSH jobs a");
   for (const char* script :
-       {"return server.call('incr', 'n')", "return #server.call('blpop', 'jobs', 0)[2]",
-        "return not server.call('blpop', 'jobs', 0)",
-        "return not server.call('xread', 'block', 0, 'streams', 's', '$')",
+       {"return server.call('incr', 'n')",
         "local began = os.clock() while os.clock() - began < 0.001 do end return 1"}) {
     EXPECT_EQ(eval(script), integer(1)) << script;
   }

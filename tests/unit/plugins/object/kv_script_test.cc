@@ -223,6 +223,7 @@ TEST_F(KvScriptTest, WrongCommandsNameTheirCause) {
       {{"EVAL", "#!lua flags=no-writes\r\nredis.call('del', 'a')", "0"}, "@user_script:2."},
       {{"EVAL", "redis.call('eval', 'return 1', 0)", "0"}, "not allowed from script"},
       {{"EVAL", "redis.call('parley.db', 1, 'get', 'a')", "0"}, "not allowed from script"},
+      {{"EVAL", "redis.call('xread', 'block', 0, 'streams', 's', 0)", "0"}, "with BLOCK option"},
       {{"SCRIPT", "KILL"}, "NOTBUSY"},
       {{"SCRIPT", "NOPE"}, "unknown subcommand"}};
   for (const auto& [words, cause] : cases) EXPECT_MENTIONS(call(words), cause);
