@@ -80,7 +80,8 @@ const std::vector<std::string>& NodePlugins::poll_unapplied() {
   // A file may also be meant to take the place of a built-in plugin.
   for (const UsedPlugin& each : used_plugins(tables_->deployment))
     builds.try_emplace(plugin_key(each.kind, each.use->name));
-  KeptPlugins::Installed installed = installed_plugins(scan_plugins(PluginSearchPath{folders_}));
+  KeptPlugins::Installed installed =
+      installed_plugins(scan_plugins(PluginSearchPath{folders_, plugin_directories({}).built_in}));
   std::erase_if(installed, [](const auto& each) { return !each.second.is_usable; });
   unapplied_ = KeptPlugins::unapplied(builds, installed);
   return unapplied_;
