@@ -352,6 +352,12 @@ class UpgradeTest(HostsTest):
         hosts.install_meter([2], "-Wl,--build-id=0x02")
         hosts.restart(2)
         hosts.expect(2, "PARLEY.CALL meter read", "total 2.")
+        hosts.install_meter(NODES, "-Wl,--build-id=0x00")
+        wait_until("the plan", lambda: "one build of object meter" in hosts.parley(0, "plan"))
+        hosts.apply(0)
+        hosts.restart(*NODES)
+        add_one("meter")(hosts, 3)
+        self.assertNotIn("Warning", hosts.parley(2, "plan"))
 
     def test_a_kept_build_finds_the_libraries_beside_its_plugin_folder(self) -> None:
         hosts = self.hosts

@@ -5,7 +5,6 @@
 #include <set>
 
 #include "apps/assembly/plugin_uses.h"
-#include "apps/control/revision/differences.h"
 
 namespace parley::revision {
 namespace {
@@ -91,6 +90,36 @@ std::string RolloutPlanner::conflict_of(const ProgramEntry& started) const {
   return {};
 }
 
+/// Founders may run builds of their own. This is true of an object's plugin once each of them that
+/// differs from this node has been given a new file. The nodes' checks show whether it is the same.
+bool RolloutPlanner::unifies(const std::string& key) const {
+  const PluginPins& stored = current_.documents.back().plugins;
+  if (!pins_of_earlier_release(wanted_.plugins).contains(key) || !stored.contains(key) ||
+      !PluginPin::parse(stored.at(key)).digest.empty() || !running_.plugins.contains(key) ||
+      running_.plugins.at(key) != wanted_.plugins.at(key) ||
+      survey_.local.size() < survey_.live.size())
+    return false;
+  const PluginPin wanted = PluginPin::parse(wanted_.plugins.at(key));
+  bool differs = false;
+  for (const auto& [node, facts] : survey_.local) {
+    if (!facts.plugins.contains(key) ||
+        !wanted.is_rebuild_of(PluginPin::parse(facts.plugins.at(key))))
+      continue;
+    if (std::ranges::count(facts.unapplied_plugins, key) == 0) return false;
+    differs = true;
+  }
+  return differs;
+}
+
+void RolloutPlanner::add_unified_builds(const ObjectEntry& object, ObjectDifferences& found) const {
+  for (const std::string& key : {plugin_key(PARLEY_KIND_OBJECT, object.object.name),
+                                 plugin_key(PARLEY_KIND_BACKEND, object.backend.name)}) {
+    if (!unifies(key)) continue;
+    found.definition.push_back("one build of " + key + " on all nodes");
+    found.changes_code = true;
+  }
+}
+
 void RolloutPlanner::add_steps(Revision& next) const {
   std::string what;
   for (const std::string& each : changes_) what.append(what.empty() ? " (" : "; ").append(each);
@@ -128,7 +157,7 @@ PluginPins RolloutPlanner::pins() const {
     };
     const auto& [key, pin] = entry;
     const bool is_exact =
-        !has_it(running_.plugins) ||
+        !has_it(running_.plugins) || unifies(key) ||
         std::ranges::all_of(current_.nodes_in(NodeStage::Joined).members(), runs_it);
     pins[key] = is_exact               ? pin
                 : stored.contains(key) ? stored.at(key)
@@ -142,7 +171,7 @@ std::vector<std::string> RolloutPlanner::warnings() const {
   for (const auto& [node, facts] : survey_.local) {
     for (const std::string& key : facts.unapplied_plugins) {
       if (!running_.plugins.contains(key) || !wanted_.plugins.contains(key) ||
-          running_.plugins.at(key) != wanted_.plugins.at(key))
+          running_.plugins.at(key) != wanted_.plugins.at(key) || unifies(key))
         continue;
       lines.push_back(current_.names_of({node}) + " does not run its file of " + key +
                       "; to upgrade to that file, copy it to every host, and apply on that node");

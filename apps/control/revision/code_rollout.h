@@ -9,7 +9,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/control/revision/compose.h"
+#include "apps/control/revision/differences.h"
 #include "apps/control/revision/messages.h"
 
 namespace parley::revision {
@@ -28,6 +28,9 @@ class RolloutPlanner {
   /// A new program would first run with the earlier build of a plugin that is rolled out.
   std::string conflict_of(const ProgramEntry& started) const;
 
+  /// Adds a reason for a handover if other nodes are to change to this node's build.
+  void add_unified_builds(const ObjectEntry& object, ObjectDifferences& found) const;
+
   /// Gives `next` the rollout and its steps. That includes the rest of an abandoned one.
   void add_steps(Revision& next) const;
   const std::vector<std::string>& changes() const { return changes_; }
@@ -40,6 +43,7 @@ class RolloutPlanner {
 
  private:
   void add_plugin(parley_kind kind, const std::string& name);
+  bool unifies(const std::string& key) const;
 
   const Revision& current_;
   const Survey& survey_;

@@ -206,6 +206,7 @@ class Planner {
     const std::string obstacle =
         was.immovable_because().empty() ? now.immovable_because() : was.immovable_because();
     ObjectDifferences found = differences(was, now, pins_builds_);
+    if (pins_builds_) rollout_.add_unified_builds(object, found);
     if (!found.versions.empty()) plan_new_builds(was, now, obstacle.empty(), found);
     if (before->store.name == object.store.name && before->store.config != object.store.config) {
       warnings_.push_back(object.name +
