@@ -128,10 +128,10 @@ void SimulatedPort::on_crashed() {
 bool SimulatedPort::is_empty_in_later_state(const BlockingCommand& command) const {
   if (ports_ == nullptr || known_state_) return false;
   const Object* latest = nullptr;
-  std::uint64_t position = objects_.status(facts_.instance).committed;
+  Position position = objects_.status(facts_.instance).committed;
   for (auto& [node, port] : *ports_) {
     if (port.facts_.instance != facts_.instance || port.replica() == nullptr) continue;
-    const std::uint64_t theirs = port.objects_.status(facts_.instance).committed;
+    const Position theirs = port.objects_.status(facts_.instance).committed;
     if (theirs > position) latest = port.replica();
     position = std::max(position, theirs);
   }
