@@ -128,10 +128,14 @@ void SimulatedPort::on_crashed() {
 bool SimulatedPort::is_empty_in_later_state(const BlockingCommand& command) const {
   if (ports_ == nullptr || known_state_) return false;
   const Object* latest = nullptr;
-  Position position = objects_.status(facts_.instance).committed;
+  // The successor of a handover has a higher number than its source.
+  const auto position_of = [](const SimulatedPort& port) {
+    return std::pair{port.facts_.instance, port.objects_.status(port.facts_.instance).committed};
+  };
+  auto position = position_of(*this);
   for (auto& [node, port] : *ports_) {
-    if (port.facts_.instance != facts_.instance || port.replica() == nullptr) continue;
-    const Position theirs = port.objects_.status(facts_.instance).committed;
+    if (port.replica() == nullptr) continue;
+    const auto theirs = position_of(port);
     if (theirs > position) latest = port.replica();
     position = std::max(position, theirs);
   }
