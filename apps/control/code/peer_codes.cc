@@ -18,6 +18,15 @@ bool is_rebuilt_pin(const std::string& pin, const std::string& other) {
   return revision::PluginPin::parse(pin).is_rebuild_of(revision::PluginPin::parse(other));
 }
 
+/// What a pin's entry remembers of the node. It counts only if the other hosts have builds of their
+/// own too, because the peer may first have met the node with a rebuilt file.
+std::string own_build_of(const std::string& node, const ObjectCode& entry) {
+  const bool hosts_differ = std::ranges::any_of(entry.settings, [&](const auto& each) {
+    return each.first != node && is_rebuilt_pin(each.second, entry.version);
+  });
+  return hosts_differ && entry.settings.contains(node) ? entry.settings.at(node) : "";
+}
+
 ObjectCode built_in_code(const std::string& plugin) {
   return {plugin, "(built in)", every_parley_release};
 }
@@ -96,8 +105,7 @@ void PeerCodes::on_announcement(PrincipalId peer, ByteView extensions) {
     const InstanceId pinned{static_cast<std::uint16_t>(instance.value ^ pin_entry_bit)};
     if (!code || pinned.value > instance_number_max) continue;
     (code->plugin.empty() ? their_pins_ : new_pins_)[{peer, pinned}] = code->version;
-    const auto own = code->settings.find(environment_.name(self_));
-    remembered_by_[{peer, pinned}] = own == code->settings.end() ? "" : own->second;
+    remembered_by_[{peer, pinned}] = own_build_of(environment_.name(self_), *code);
   }
   for (const ObjectEntry& object : tables_.deployment.objects) {
     if (!extensions.empty() && !in.ok())
@@ -117,9 +125,12 @@ bool PeerCodes::remember_build(PrincipalId peer, InstanceId object, bool is_foun
   const auto is_other = [&](const auto& each) {
     return is_rebuilt_pin(each.second, own_pins_.at(object));
   };
-  // An empty peer may have a rebuilt file, unless this node has never met it.
-  const bool is_first = !is_known && (is_founding || std::ranges::any_of(builds, is_other));
-  if ((!is_established && !is_first) || (is_known && builds.at(name) == pin)) return false;
+  // A peer that has lost its disk may have a rebuilt file, which must not replace its first one.
+  const bool counts =
+      is_known
+          ? (is_established && !is_rebuilt_pin(pin, builds.at(name))) || pin == own_pins_.at(object)
+          : is_established || is_founding || std::ranges::any_of(builds, is_other);
+  if (!counts || (is_known && builds.at(name) == pin)) return false;
   std::erase_if(remembered_, [&](const auto& each) { return !own_pins_.contains(each.first); });
   std::size_t count = 0;
   for (const auto& [instance, others] : remembered_) count += others.size();
