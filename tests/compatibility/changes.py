@@ -410,9 +410,12 @@ class ChangeTest(HostsTest):
         hosts = self.hosts
         hosts.backend = f"{{ source = '{ROOT}/apps/examples/multi_paxos/multi_paxos.mommie' }}"
         hosts.begin()
+        hosts.resp = ", clients_max = 77"
+        hosts.write(1)
         hosts.restart(2, wipes=True)
+        wait_until("the renewal", lambda: "revision 1 is applied" in hosts.log(0), 90)
         hosts.expect(2, "GET first", "1")
-        hosts.apply(0)  # It follows the renewal to its end.
+        self.assertNotEqual(hosts.setting(1, "maxclients"), "77")  # Nobody has applied the edit.
         hosts.kill(2)
         self.assertIn("--without", hosts.apply(0, "--renew", "kv", status=69))
         hosts.apply(0, "--renew", "kv", "--without", "r2")

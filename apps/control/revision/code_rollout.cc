@@ -99,6 +99,11 @@ bool RolloutPlanner::unifies(const std::string& key) const {
       running_.plugins.at(key) != wanted_.plugins.at(key) ||
       survey_.local.size() < survey_.live.size())
     return false;
+  for (const UsedPlugin& each : used_plugins(wanted_.deployment)) {
+    if (each.object != nullptr && plugin_key(each.kind, each.use->name) == key &&
+        !DefinedObject{*each.object, *wanted_.catalogue}.immovable_because().empty())
+      return false;
+  }
   const PluginPin wanted = PluginPin::parse(wanted_.plugins.at(key));
   bool differs = false;
   for (const auto& [node, facts] : survey_.local) {

@@ -59,7 +59,8 @@ class Planner {
     // What happens to an object depends on what happens to its configuration master.
     for (const bool oracles : {true, false}) {
       for (const ObjectEntry& object : wanted_.deployment.objects) {
-        if ((object.object.name == "oracle") == oracles) plan_object(object);
+        if ((object.object.name == "oracle") == oracles)
+          plan_object(object, document.is_proposal());
       }
     }
     rollout_.add_shared_plugins();
@@ -198,7 +199,7 @@ class Planner {
              record.id);
   }
 
-  void plan_object(const ObjectEntry& object) {
+  void plan_object(const ObjectEntry& object, bool is_proposal) {
     const ObjectEntry* const before = running_.deployment.object(id_of(object.name));
     if (before == nullptr) return start_object(object);
     const DefinedObject was{*before, *before->plugins};
@@ -206,7 +207,7 @@ class Planner {
     const std::string obstacle =
         was.immovable_because().empty() ? now.immovable_because() : was.immovable_because();
     ObjectDifferences found = differences(was, now, pins_builds_);
-    if (pins_builds_) rollout_.add_unified_builds(object, found);
+    if (pins_builds_ && is_proposal) rollout_.add_unified_builds(object, found);
     if (!found.versions.empty()) plan_new_builds(was, now, obstacle.empty(), found);
     if (before->store.name == object.store.name && before->store.config != object.store.config) {
       warnings_.push_back(object.name +

@@ -21,6 +21,24 @@ PrincipalSet nodes_listing(const Survey& survey, std::vector<InstanceId> LocalFa
   return nodes;
 }
 
+/// A Byzantine replica must not be able to cause handovers.
+PrincipalSet damaged_hosts(const ObjectEntry& object, const Survey& survey) {
+  if (object.is_byzantine()) return {};
+  return nodes_listing(survey, &LocalFacts::lost, object.instance) & object.hosts();
+}
+
+/// Empty if there is none. `members` are those of the applied file.
+std::string renewal_obstacle(const ObjectEntry& object, const PrincipalSet& members,
+                             const Survey& survey) {
+  const auto facts = survey.objects.find(object.instance);
+  if (facts == survey.objects.end() || facts->second.members != members)
+    return "its members differ from those of the applied file";
+  const PrincipalSet intact =
+      members - nodes_listing(survey, &LocalFacts::suspended, object.instance);
+  if (intact.size() < majority(members.size())) return "it has no intact majority";
+  return DefinedObject{object, *object.plugins}.immovable_because();
+}
+
 Result<ChangePlan> plan_renewal(const Revision& current, const Survey& survey,
                                 const DocumentReader& read) {
   const auto refuse = [](std::string why) { return Error{ErrorCode::Unavailable, std::move(why)}; };
@@ -31,19 +49,27 @@ Result<ChangePlan> plan_renewal(const Revision& current, const Survey& survey,
   for (const auto& [node, facts] : survey.local) silent.erase(node);
   if (!silent.empty())
     return refuse(current.names_of(silent) + " must run this release, and answer");
+  // Until the first apply, each node runs the sources of its own host.
+  const auto has_other_programs = [&](const auto& node) {
+    return node.second.program_codes != survey.local.begin()->second.program_codes;
+  };
+  if (current.number == 0 && std::ranges::any_of(survey.local, has_other_programs))
+    return refuse("the nodes run different code for a program");
+  const Result<Contents> running = compose(current, read);
+  if (!running) return running.error();
   ChangeRequest request;
-  for (const InstanceRecord& each : current.instances) {
-    const auto facts = survey.objects.find(each.id);
-    if (facts == survey.objects.end() || nodes_listing(survey, &LocalFacts::lost, each.id).empty())
-      continue;
-    if (facts->second.members != each.members)
-      return refuse("the members of " + each.name + " differ from those of the applied file");
-    const PrincipalSet intact =
-        each.members - nodes_listing(survey, &LocalFacts::suspended, each.id);
-    if (intact.size() < majority(each.members.size()))
-      return refuse(each.name + " has no intact majority");
-    request.renews.push_back(each.name);
+  std::string obstacle;
+  for (const ObjectEntry& object : running->deployment.objects) {
+    if (damaged_hosts(object, survey).empty()) continue;
+    const std::string why =
+        renewal_obstacle(object, current.instance(object.instance)->members, survey);
+    if (why.empty()) {
+      request.renews.push_back(object.name);
+    } else {
+      obstacle = "object " + object.name + ": " + why;
+    }
   }
+  if (request.renews.empty() && !obstacle.empty()) return refuse(obstacle);
   if (request.renews.empty()) return ChangePlan{.next = current, .is_new = false};
   return plan_document(current, current.documents.back(), request, survey, read);
 }
@@ -81,11 +107,7 @@ void Renewal::poll() {
   const SharedRevision& current = reconciler.revision();
   const Survey survey = reconciler.last_survey();
   PrincipalSet damaged;
-  for (const ObjectEntry& object : deployment.objects) {
-    // A Byzantine replica must not be able to cause handovers.
-    if (!object.is_byzantine())
-      damaged |= nodes_listing(survey, &LocalFacts::lost, object.instance) & object.hosts();
-  }
+  for (const ObjectEntry& object : deployment.objects) damaged |= damaged_hosts(object, survey);
   if (damaged.empty() || (current != nullptr && current->step() != nullptr)) return due_at_.reset();
   const PrincipalSet voters =
       current != nullptr ? current->voters : preferred_voters(deployment, survey.objects, {});

@@ -131,8 +131,11 @@ NodeSettings OwnFile::following(NodeSettings record, const revision::Revision& r
     // node's file, and so does all else unless that file is of other instances.
     const std::string text = revision::files_of(revision.documents.back().content).text;
     const bool is_current = revision::defines_same_cluster(text, text_);
-    if (is_current) record = with_edits(std::move(record), &revision);
-    revision::copy_setting(applied, now, revision::password_setting);
+    // With history ids, it is a renewal or a member change of this release, which reads no file.
+    if (!revision.histories) {
+      if (is_current) record = with_edits(std::move(record), &revision);
+      revision::copy_setting(applied, now, revision::password_setting);
+    }
     for (const std::string& key : revision::differing_settings(record.values, applied)) {
       const bool is_port = key.starts_with("principals.") && key.ends_with(".resp") &&
                            record.values.contains(key) != applied.contains(key);
