@@ -371,6 +371,9 @@ class UpgradeTest(HostsTest):
         hosts.install_meter([1], "-DFACTOR=2", *linking)
         hosts.start(1)
         add_one("meter")(hosts, 2)
+        (hosts.home(1) / "plugins/meter.so").unlink()
+        hosts.restart(1)
+        add_one("meter")(hosts, 3)
 
     def test_a_suspended_object_resumes_on_a_compatible_fix(self) -> None:
         hosts = self.hosts

@@ -36,14 +36,15 @@ Status NodePlugins::admit(const PluginFile& file, const Deployment& deployment) 
 
 void NodePlugins::pin_file(OpenOptions& options, bool takes_new_versions) {
   options.admit = std::bind_front(&NodePlugins::admit, this);
-  const auto choose = pinned_builds(kept_, [=, this](const KeptPlugins::Installed& installed) {
-    if (tables_ == nullptr)
-      return kept_.pins_for(last_document_of(stored_),
-                            takes_new_versions ? installed : KeptPlugins::Installed{});
-    revision::PluginPins pins = running_;
-    pins[revision::all_pinned];
-    return pins;
-  });
+  const auto choose = pinned_builds(
+      kept_, file_.plugin_folders(), [=, this](const KeptPlugins::Installed& installed) {
+        if (tables_ == nullptr)
+          return kept_.pins_for(last_document_of(stored_),
+                                takes_new_versions ? installed : KeptPlugins::Installed{});
+        revision::PluginPins pins = running_;
+        pins[revision::all_pinned];
+        return pins;
+      });
   // Under a revision, the file only proposes settings and leads to the peers.
   options.choose_builds = [choose, is_strict = stored_ == nullptr](PluginScan& scan) {
     const std::map<std::string, std::string> missing = choose(scan);

@@ -52,9 +52,10 @@ revision::PluginPins without_overrides(revision::PluginPins builds) {
   return builds;
 }
 
-std::function<std::map<std::string, std::string>(PluginScan&)> pinned_builds(KeptPlugins kept,
-                                                                             PinChoice choose) {
-  return [kept = std::move(kept), choose = std::move(choose)](PluginScan& scan) {
+std::function<std::map<std::string, std::string>(PluginScan&)> pinned_builds(
+    KeptPlugins kept, std::vector<std::filesystem::path> folders, PinChoice choose) {
+  return [kept = std::move(kept), folders = std::move(folders),
+          choose = std::move(choose)](PluginScan& scan) {
     const KeptPlugins::Installed installed = installed_plugins(scan);
     revision::PluginPins pins = choose(installed);
     if (pins.erase(revision::all_pinned) > 0) {
@@ -73,10 +74,13 @@ std::function<std::map<std::string, std::string>(PluginScan&)> pinned_builds(Kep
       if (!copy) missing[key] = copy.error().message;
       if (!copy || copy->empty()) continue;
       const auto own = std::ranges::find(scan.files, key, key_of_file);
-      PluginFile file =
-          scan_plugin(own == scan.files.end()
-                          ? copy->string()
-                          : with_libraries_of(own->path.parent_path(), copy->string()).string());
+      std::filesystem::path path = copy->string();
+      if (own != scan.files.end() && own->load_copy) {
+        path = with_libraries_of(own->path.parent_path(), path);
+      } else if (!folders.empty()) {
+        path = with_libraries_of(folders.front(), path);
+      }
+      PluginFile file = scan_plugin(path);
       file.load_copy = true;
       put_in_place(scan, key, std::move(file));
     }
@@ -90,10 +94,11 @@ std::function<std::map<std::string, std::string>(PluginScan&)> running_builds(
   if (places.data_dir.empty()) return {};
   const KeptPlugins kept{node_directories(places, nodes)};
   const auto latest = latest_revision(node_directories(places, nodes));
-  return pinned_builds(kept, [=](const KeptPlugins::Installed& installed) {
-    return kept.pins_for(latest && *latest ? (*latest)->documents.back() : revision::Document{},
-                         installed);
-  });
+  return pinned_builds(
+      kept, configured_plugin_directories(file), [=](const KeptPlugins::Installed& installed) {
+        return kept.pins_for(latest && *latest ? (*latest)->documents.back() : revision::Document{},
+                             installed);
+      });
 }
 
 std::string stamp_of_plugins(const std::vector<std::filesystem::path>& directories) {

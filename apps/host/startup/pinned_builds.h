@@ -20,9 +20,9 @@ revision::PluginPins without_overrides(revision::PluginPins builds);
 /// The pins to read a file with, given what is installed.
 using PinChoice = std::function<revision::PluginPins(const KeptPlugins::Installed& installed)>;
 
-/// For OpenOptions::choose_builds.
-std::function<std::map<std::string, std::string>(PluginScan&)> pinned_builds(KeptPlugins kept,
-                                                                             PinChoice choose);
+/// For OpenOptions::choose_builds. `folders` are the user's plugin folders.
+std::function<std::map<std::string, std::string>(PluginScan&)> pinned_builds(
+    KeptPlugins kept, std::vector<std::filesystem::path> folders, PinChoice choose);
 
 /// The same for a command on the hosts of these nodes, or of all: it takes the builds that they
 /// run. Empty if the file names no data directory.

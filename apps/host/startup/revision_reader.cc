@@ -68,14 +68,15 @@ Result<revision::Contents> RevisionReader::read(const revision::Document& docume
   OpenOptions options = file_.revision_options();
   options.numbering = &numbering;
   if (is_new || document.is_proposal()) options.admit = builds_.admit;
-  options.choose_builds = pinned_builds(builds_.kept, [&](const KeptPlugins::Installed& installed) {
-    if (!document.is_proposal())
-      return builds_.kept.pins_for(
-          document, builds_.takes_new_versions ? installed : KeptPlugins::Installed{});
-    return document.plugins.empty()
-               ? KeptPlugins::without_files(without_overrides(builds_.running), installed)
-               : document.plugins;
-  });
+  options.choose_builds = pinned_builds(
+      builds_.kept, file_.plugin_folders(), [&](const KeptPlugins::Installed& installed) {
+        if (!document.is_proposal())
+          return builds_.kept.pins_for(
+              document, builds_.takes_new_versions ? installed : KeptPlugins::Installed{});
+        return document.plugins.empty()
+                   ? KeptPlugins::without_files(without_overrides(builds_.running), installed)
+                   : document.plugins;
+      });
   Result<OpenedDeployment> opened = open(files, options);
   if (!opened) return opened.error();
   backend_sources_.merge(opened->backend_sources);
