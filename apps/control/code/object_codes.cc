@@ -20,6 +20,18 @@ namespace {
 constexpr Duration upgrade_review_interval = 100ms;
 constexpr Duration frozen_checkpoint_timeout = 600s;
 
+/// It exists while nothing shows that the node's build is one that may read the object's log.
+FilePath unconfirmed_build_marker(const FilePath& directory, const ObjectEntry& object) {
+  return directory / (object.storage_name() + ".unconfirmed");
+}
+
+bool has_founded_history(const Node& kernel, InstanceId object) {
+  const auto* const exchange = histories::HistoryExchange::of(kernel);
+  const histories::ObjectHistory* const history =
+      exchange == nullptr ? nullptr : exchange->find(object);
+  return history == nullptr || history->has_founded();
+}
+
 }  // namespace
 
 ObjectCodes::ObjectCodes(NodeEnvironment& environment)
@@ -71,6 +83,13 @@ Status ObjectCodes::claim(Replica& replica, bool has_data) {
   // Release 0.3.0 recorded no build, so the node can only take its own for that one.
   if (written != record_.end() && written->second == replica.code) written->second = built;
   replica.is_new = !has_data || (is_observed && written == record_.end());
+  // An empty replica appends records too, so the log cannot tell this to the next start.
+  const FilePath unconfirmed = unconfirmed_build_marker(directory_, object);
+  if (unconfirmed.is_file()) {
+    replica.is_new = true;
+  } else if (replica.is_new && !built.build.empty()) {
+    if (Status marked = unconfirmed.replace({}); !marked) return marked;
+  }
   replica.has_checkpoint = is_marked_frozen(directory_, object.storage_name());
   // An upgrade that turns out to be compatible also ends the freeze.
   replica.unfreezes =
@@ -124,7 +143,11 @@ bool ObjectCodes::admit(const Arrived& arrived) {
       would_replay_other_build(*replica, arrived.from)) {
     return false;
   }
-  if (replica->is_new) establish(*replica);
+  // Two empty nodes with the same rebuilt file must not confirm each other.
+  if (replica->is_new && (!peers_.is_unconfirmed(arrived.from, replica->id) ||
+                          has_founded_history(environment_.kernel(), replica->id) ||
+                          environment_.service().status(replica->id).committed != Position{}))
+    establish(*replica);
   // A member may store entries long before it applies one.
   if (replica->claim == Claim::Unrecorded && environment_.service().follows_log(replica->id))
     record(*replica);
@@ -137,6 +160,7 @@ void ObjectCodes::establish(Replica& replica) {
   if (kernel.participation(replica.id) != Participation::Voting || !replica.other_build.empty())
     return;
   replica.is_new = false;
+  if (!directory_.empty()) unconfirmed_build_marker(directory_, entry_of(replica)).discard();
   environment_.greeter().set_extensions(announcement());
 }
 

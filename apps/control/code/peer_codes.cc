@@ -104,6 +104,7 @@ void PeerCodes::on_announcement(PrincipalId peer, ByteView extensions) {
     if (instance.value <= instance_number_max) theirs_[{peer, instance}] = code;
     const InstanceId pinned{static_cast<std::uint16_t>(instance.value ^ pin_entry_bit)};
     if (!code || pinned.value > instance_number_max) continue;
+    new_pins_.erase({peer, pinned});
     (code->plugin.empty() ? their_pins_ : new_pins_)[{peer, pinned}] = code->version;
     remembered_by_[{peer, pinned}] = own_build_of(environment_.name(self_), *code);
   }

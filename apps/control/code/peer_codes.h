@@ -44,6 +44,10 @@ class PeerCodes {
   /// Whether the peer runs other bytes of the object's plugin under the same version, and nothing
   /// shows that each host has a build of its own.
   bool has_other_build(PrincipalId peer, InstanceId object) const;
+  /// Whether the peer's last hello named a build that had not used the object's log.
+  bool is_unconfirmed(PrincipalId peer, InstanceId object) const {
+    return new_pins_.contains({peer, object});
+  }
   /// Peers that have announced their code, and peers that have greeted without doing so.
   const PrincipalSet& announced() const { return announced_; }
   const PrincipalSet& outdated() const { return outdated_; }

@@ -116,6 +116,15 @@ TEST(NodeCoverageTest, ANodeOnAnotherClustersDirectoryWritesNoRestorableBackup) 
   }
 }
 
+// In these seeds, a late member and an emptied one had the same rebuilt file.
+TEST(NodeCoverageTest, EmptyNodesDoNotConfirmEachOthersBuild) {
+  const SimulatedDeployment lab = changing_cluster({"node/three"});
+  for (const std::uint64_t seed : {69U, 126U}) {
+    const RunReport run = lab.simulator->run(node_plan(), seed);
+    EXPECT_FALSE(run.violation) << seed << ": " << run.violation->message;
+  }
+}
+
 // In these seeds of `./dev campaign nodes`, a disk was lost or exchanged around the founding.
 TEST(NodeCoverageTest, FaultsAroundTheFoundingNeitherSplitNorStopACluster) {
   Plan plan = node_plan();
