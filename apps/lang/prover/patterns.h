@@ -29,7 +29,7 @@ class PatternMatcher {
   Encoding& encoding_;
   const Pattern& pattern_;
   bool in_transition_;
-  bool counts_forgotten_ = false;  ///< Only a clause does; KNOWN groups the records anew.
+  bool counts_forgotten_ = false;  ///< Only a clause does; KNOWN regroups the records.
   Symbolic issuers_;
   Term threshold_;
 };
