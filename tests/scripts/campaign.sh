@@ -163,8 +163,8 @@ campaign_apply() {
           [[ $from$to =~ pbft|hotstuff ]] || continue
           options+=(--byzantine 1)
         fi
-        build/bin/parley simulate "$file" "${options[@]}" --jobs "$(nproc)" --json >"$report" ||
-          status=1
+        build/bin/parley simulate "$file" "${options[@]}" --no-digest --jobs "$(nproc)" \
+          --json >"$report" || status=1
         printf '%-16s %-16s %-10s %6s %10s\n' "$from" "$to" "$kind" \
           "$(number_in "$report" runs)" "$(grep -c '"command":' "$report" || true)"
         grep -E '"(invariant|message|command)":' "$report" || true
