@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Distinguishes damage to the last synced append from damage to anything older. The first loses
-// no more than a torn tail does, so a node that can recover from its peers may keep the rest of
-// the store and open it with StoreFactory::open_damaged.
+// Distinguishes damage to the last synced append from damage to anything older. After the first,
+// StoreFactory::open_damaged keeps all the rest of the store. A node treats both alike, because a
+// synced append may have been acknowledged.
 #pragma once
 
 #include <string_view>

@@ -26,7 +26,6 @@
 #include "apps/host/storage/store_settings.h"
 #include "apps/host/storage/store_upgrade.h"
 #include "apps/service/resp_settings.h"
-#include "core/api/store_damage.h"
 #include "core/kernel/log_entry.h"
 #include "core/kernel/recovery/policy.h"
 
@@ -413,26 +412,19 @@ Result<std::unique_ptr<Store>> Stores::open_checked(const StoreFactory& factory,
                                                     const PluginUse& use) {
   const Result<StoreReport> report = factory.inspect(directory_ / use.name, use.config);
   if (!report) return report.error();
-  // The rest of such a store is kept: the same power failure may have hit the other members too.
-  const bool repairs_tail =
-      only_last_append_damaged(*report) && !manual_recovery_steps(*tables_, self_);
-  if (report->condition == StoreReport::Condition::Damaged && !repairs_tail) {
+  if (report->condition == StoreReport::Condition::Damaged) {
     reserve_->make_room(2 * report->bytes);
     const Result<bool> kept = keep_remains(factory, use, report->detail);
     if (!kept) return Error{kept.error().code, report->detail + '\n' + kept.error().message};
     if (Status moved = *kept ? Status{} : give_up_store(use.name, report->detail); !moved)
       return moved.error();
-  } else if (report->condition == StoreReport::Condition::TornTail || repairs_tail) {
+  } else if (report->condition == StoreReport::Condition::TornTail) {
     if (Status noted = note_loss(DataLoss::LastAppend); !noted) return noted.error();
     ++faults_.torn_tails;
     log_warning(
         record_.node,
         report->detail +
             "; the incomplete last append is truncated, and treated as possibly acknowledged");
-  }
-  if (repairs_tail) {
-    const auto repaired = factory.open_damaged(directory_ / use.name, use.config);
-    if (!repaired) return repaired.error();
   }
   return open_numbered(factory, use);
 }

@@ -3,6 +3,7 @@
 
 #include "core/api/store_damage.h"
 #include "plugins/store/disk/sync_mark.h"
+#include "plugins/store/disk/torn_write.h"
 
 namespace parley::journal {
 namespace {
@@ -138,11 +139,30 @@ class Scanner {
       damaged(state.number, state.end, "later data was synced");
     } else if (!newest || (!mark_ && !state.head.format_2)) {
       damaged(state.number, state.end, "the whole file was synced");
+    } else if (mark_ && mark_->synced < state.next_frame && was_written_whole(file, state)) {
+      damaged(state.number, state.end, "the last append was complete, and may have been synced");
     } else {
       found(Condition::TornTail, path_of(directory_, state.number).string() +
                                      ": the last append is incomplete, at byte " +
                                      std::to_string(state.end));
     }
+  }
+
+  /// Whether all sectors of the frame after the intact ones, and its end marker, reached the disk.
+  static bool was_written_whole(FileReader& file, const FileState& state) {
+    const auto frame = decode_frame_head(file.read({state.end, frame_head_size}));
+    if (!frame || frame->number != state.next_frame || frame->check != check_of(*frame, state.head))
+      return false;
+    const std::uint64_t end = state.end + frame_head_size + frame->size;
+    if (Reader{file.read({end, end_marker_size})}.u64() !=
+        end_marker(state.head.salt, frame->number + 1))
+      return false;
+    for (std::uint64_t at = state.end + frame_head_size; at < end;) {
+      const std::uint64_t next = std::min(end, at - at % disk::sector_size + disk::sector_size);
+      if (disk::may_be_torn(file.read({at, next - at}), at)) return false;
+      at = next;
+    }
+    return true;
   }
 
   /// The highest frame that a frame after the intact ones reports as synced.

@@ -143,6 +143,9 @@ class Inspector {
               " before data that was synced (entry " + std::to_string(synced) +
               ", recoverable up to " + std::to_string(kept) + ")" +
               std::string{only_last ? last_append_remark : ""});
+    } else if (wal.damage && wal.damage->was_written_whole) {
+      damaged(file + ": expected an intact log, found " + what +
+              " in an append that was complete, and may have been synced");
     } else if (wal.damage) {
       disk::add_finding(
           found_.report, Condition::TornTail,

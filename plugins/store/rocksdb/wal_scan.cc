@@ -7,6 +7,7 @@
 
 #include "core/base/codec.h"
 #include "plugins/store/disk/file.h"
+#include "plugins/store/disk/torn_write.h"
 
 namespace parley::rocksdb {
 namespace {
@@ -72,6 +73,17 @@ std::optional<Fragment> fragment_at(ByteView rest) {
   return Fragment{type, rest.subspan(header_size, length)};
 }
 
+/// Whether all sectors of the damaged fragment at this place in the block reached the disk.
+bool was_written_whole(ByteView block, std::size_t at) {
+  Reader header{block.subspan(at)};
+  header.u32();
+  const std::size_t end = at + header_size + header.u16();
+  const std::uint8_t type = header.u8();
+  return header.ok() && type >= type_full && type <= type_last && end <= block.size() &&
+         (end == block.size() || fragment_at(block.subspan(end))) && block[end - 1] != 0 &&
+         !disk::may_be_torn(block.subspan(at, end - at), at);
+}
+
 /// Walks one file: intact fragments, and what lies between them.
 class WalReader {
  public:
@@ -93,7 +105,7 @@ class WalReader {
         after_zeros_ = true;
         break;
       } else {
-        damaged();
+        damaged(!scan_.damage && was_written_whole(block, at));
         ++at;  // The length may be what is damaged: look everywhere.
       }
     }
@@ -106,8 +118,8 @@ class WalReader {
   }
 
  private:
-  void damaged() {
-    if (!scan_.damage) scan_.damage = WalDamage{file_, intact_end_};
+  void damaged(bool is_whole = false) {
+    if (!scan_.damage) scan_.damage = WalDamage{file_, intact_end_, is_whole};
     batch_open_ = false;
     after_zeros_ = false;
   }

@@ -26,6 +26,7 @@ namespace parley::rocksdb {
 struct WalDamage {
   std::filesystem::path file;
   std::uint64_t offset = 0;
+  bool was_written_whole = false;  ///< No interrupted write explains it.
 };
 
 struct WalScan {

@@ -259,6 +259,22 @@ TYPED_TEST(DamageTest, AfterAKillDamageToTheLastAppendIsNotATornTail) {
   }
 }
 
+TYPED_TEST(DamageTest, AfterAPowerFailureAFlippedBitIsDamageAndAMissingSectorIsATornTail) {
+  this->fill(4, 3'000);
+  const auto store = this->reopen();
+  const std::string mark = content_of(this->directory_ / "synced");
+  const StoreChange last{busy, {Append{SharedBytes{Bytes(3'000, 'x')}}}};
+  ASSERT_TRUE(store->append({&last, 1}).ok() && store->sync().ok());
+  const std::size_t sector = (this->used_size(this->newest_log()) - 1'500) / 512 * 512;
+  for (const std::string& found : {std::string{"y"}, std::string(512, '\0')}) {
+    const fs::path copy = this->image();
+    this->overwrite(copy / "synced", 0, mark);
+    this->overwrite(copy / this->newest_log().filename(), sector, found);
+    EXPECT_EQ(this->inspect(copy).condition,
+              found == "y" ? Condition::Damaged : Condition::TornTail);
+  }
+}
+
 // Goal: the mark of any earlier sync, which a power failure can leave, is not damage.
 TYPED_TEST(DamageTest, AStaleMarkIsNotDamage) {
   auto store = this->open(this->directory_).value();
