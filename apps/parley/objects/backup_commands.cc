@@ -62,6 +62,13 @@ Result<RestoredState> replay_backup(const BackupRequest& request, Served& served
   const Result<std::size_t> chosen = cluster_to_restore(clusters, selection->question(), time_ms);
   if (!chosen) return in_folder(chosen.error());
   cluster = clusters[*chosen].label();
+  // That may be the backup of a drill, so it replaces this cluster's data only by name.
+  if (request.replace && *chosen != *cluster_to_report(clusters, selection->question())) {
+    return in_folder(
+        {ErrorCode::Configuration,
+         "only the backup of another cluster has that time; choose it with `--cluster ID`:"},
+        describe_clusters(clusters));
+  }
   std::vector<BackupSeries> all = selection->series_of(clusters[*chosen]);
   Result<RestoredState> restored = with_progress("replaying the backup", [&] {
     return replay_for(**tables, served.object()).restore(all, time_ms);
