@@ -8,6 +8,7 @@
 #include "apps/control/code/program_codes.h"
 #include "apps/control/disk_control.h"
 #include "apps/control/repair/divergence_guard.h"
+#include "apps/control/repair/lost_logs.h"
 #include "apps/control/repair/store_checks.h"
 #include "apps/control/revision/registry_frames.h"
 #include "apps/control/revision/revision_control.h"
@@ -44,7 +45,8 @@ NodeControl::NodeControl(NodeEnvironment& environment)
     : environment_(environment),
       codes_(std::make_unique<ObjectCodes>(environment)),
       programs_(std::make_unique<ProgramCodes>(environment)),
-      health_(environment, *this,
+      losses_(std::make_unique<LostLogs>(environment)),
+      health_(environment, *this, *losses_,
               [this](InstanceId instance) {
                 return revisions_ != nullptr && revisions_->reconciler().is_starting(instance);
               }),
@@ -60,9 +62,9 @@ Status NodeControl::prepare(Boot& boot) {
   if (Status noted = record_new_directory(environment_.directory(), boot); !noted) return noted;
   // The node then tells empty peers that the cluster is not new.
   if (boot.founding && boot.founding != Founding::Forced && boot.loss == DataLoss::Unbounded &&
-      !revision::read_history_ids(environment_.directory()).empty())
+      knows_cluster(environment_.directory()))
     boot.founding = Founding::Forbidden;
-  if (Status noted = health_.emptied().prepare(boot); !noted) return noted;
+  if (Status noted = losses_->prepare(boot); !noted) return noted;
   divergence_->prepare(boot);
   if (Status opened = codes_->open(boot); !opened) return opened;
   environment_.greeter().set_extensions(codes_->announcement());
@@ -72,6 +74,7 @@ Status NodeControl::prepare(Boot& boot) {
 void NodeControl::follow_kernel() {
   codes_->start();
   store_checks_->start();
+  losses_->follow_kernel();
   if (disk_ == nullptr) return;
   health_.follow_tables();
   recovery_.start();
@@ -91,8 +94,8 @@ Status NodeControl::start() {
   if (environment_.revision_loader() == nullptr) return {};
   Result<revision::RegistryState> stored = revision::read_revision_file(environment_.directory());
   if (!stored) return stored.error();
-  revisions_ = std::make_unique<revision::RevisionControl>(environment_, health_.progress(),
-                                                           std::move(*stored));
+  revisions_ = std::make_unique<revision::RevisionControl>(environment_, *losses_,
+                                                           health_.progress(), std::move(*stored));
   rejoin_ = std::make_unique<RejoinWatch>(
       environment_, [this] { return is_running() && !unready_because().empty(); });
   return {};
@@ -107,6 +110,7 @@ MemberChanger::Permit NodeControl::member_permit() {
 
 Status NodeControl::prepare(Reload& next) {
   is_reloading_ = true;
+  losses_->follow_tables(next.recovered);
   if (Status ready = programs_->prepare(*next.tables, next.recovered, false); !ready) return ready;
   const Result<bool> has_new_code = codes_->follow_tables(next);
   if (!has_new_code) return has_new_code.error();
@@ -129,13 +133,18 @@ void NodeControl::follow_service() {
 void NodeControl::on_frame(PrincipalId from, ByteView frame) {
   if (environment_.tables().deployment.revision == 0)
     send_first_document(environment_, from, frame);
+  if (losses_->on_frame(from, frame)) return;
   if (revisions_ == nullptr || !revisions_->on_frame(from, frame))
     health_.on_heartbeat(from, frame);
 }
 
 void NodeControl::on_peer_greeted(PrincipalId peer, ByteView extensions) {
   codes_->on_peer_greeted(peer, extensions);
-  if (revisions_ != nullptr) revisions_->on_peer_greeted(peer, after_codes(extensions));
+  Reader rest{after_codes(extensions)};
+  const ByteView logs = rest.bytes();
+  if (revisions_ != nullptr) revisions_->on_peer_greeted(peer, rest.rest());
+  const bool is_foreign = revisions_ != nullptr && revisions_->objection(peer) != nullptr;
+  losses_->on_peer_greeted(peer, is_foreign ? ByteView{} : logs);
 }
 
 bool NodeControl::admit(const Arrived& arrived) {
@@ -148,12 +157,14 @@ bool NodeControl::admit(const Arrived& arrived) {
   const bool is_foreign =
       revisions_ != nullptr && (revisions_->objection(arrived.from) != nullptr ||
                                 revisions_->objection(arrived.frame.issuer) != nullptr);
-  return !is_foreign && !health_.emptied().holds(arrived.frame.instance) && codes_->admit(arrived);
+  return !is_foreign && losses_->admit(arrived) && codes_->admit(arrived);
 }
 
 const std::string* NodeControl::objection(PrincipalId peer, InstanceId instance) const {
   const std::string* const foreign = revisions_ == nullptr ? nullptr : revisions_->objection(peer);
-  return foreign == nullptr ? codes_->objection(peer, instance) : foreign;
+  const std::string* const stale =
+      foreign == nullptr ? losses_->objection(peer, instance) : foreign;
+  return stale == nullptr ? codes_->objection(peer, instance) : stale;
 }
 
 void NodeControl::begin_stop() {
@@ -174,6 +185,7 @@ bool NodeControl::leave() {
 void NodeControl::finish_stop() {
   PARLEY_ASSERT(stop_began_.has_value());
   recovery_.flush();
+  losses_->flush();
 }
 
 Conditions NodeControl::conditions(std::optional<InstanceId> only) {

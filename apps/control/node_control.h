@@ -16,6 +16,7 @@ class BackupMonitor;
 class ConditionLog;
 class DiskControl;
 class DivergenceGuard;
+class LostLogs;
 class ObjectCodes;
 class ProgramCodes;
 class RejoinWatch;
@@ -69,6 +70,7 @@ class NodeControl final : public PeerFilter {
   bool is_running() const { return disk_ != nullptr && !stop_began_; }
   /// Its parts then follow different tables, and must not be asked for a report.
   bool is_reloading() const { return is_reloading_; }
+  const LostLogs& losses() const { return *losses_; }
   ObjectCodes& codes() { return *codes_; }
   DivergenceGuard& divergence() { return *divergence_; }
   const StoreChecks& store_checks() const { return *store_checks_; }
@@ -82,6 +84,7 @@ class NodeControl final : public PeerFilter {
   NodeEnvironment& environment_;
   std::unique_ptr<ObjectCodes> codes_;
   std::unique_ptr<ProgramCodes> programs_;
+  std::unique_ptr<LostLogs> losses_;
   RecoveryMonitor recovery_{environment_};
   NodeHealth health_;
   LeaderTransfers transfers_{environment_, health_};

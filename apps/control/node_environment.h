@@ -28,7 +28,8 @@ class RevisionLoader;
 }  // namespace revision
 
 struct StorageActivity {
-  std::uint64_t syncs = 0;  ///< It changes whenever a sync completes.
+  std::uint64_t syncs = 0;         ///< It changes whenever a sync completes.
+  std::uint64_t syncs_needed = 0;  ///< With so many, all that has been written so far is durable.
   bool is_syncing = false;
   bool is_idle = true;  ///< All that the kernel has written is durable.
   bool has_failed = false;
@@ -79,7 +80,8 @@ class NodeEnvironment : public virtual ControlLog {
   virtual BackupQueue& backup_queue() = 0;
   /// Null if the node follows no revisions.
   virtual revision::RevisionLoader* revision_loader() = 0;
-  /// False only in a simulation of release 0.3.0, which has no cluster identity and never abstains.
+  /// False only in a simulation of release 0.3.0, which has no cluster identity, never abstains,
+  /// and compares no marks of logs.
   virtual bool guards_revisions() const { return true; }
 
   /// Adds the expiry of certificates, and what the node's clients were told.

@@ -16,20 +16,11 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
-from hosts import BUILD, ROOT, Hosts, HostsTest, run_tests, table
+from hosts import BUILD, ROOT, Hosts, run_tests, table
+from programs import COUNTER, CounterTest, submit
 from servers import HOST, ask, wait_until
 
 NODES = [0, 1, 2]
-COUNTER = """PROGRAM Counter;
-CONSTANT Set<Principal> N;
-CONSTANT Nat Step;
-ROLE Node : N {
-  VAR Nat total = 0;
-  INPUT push();
-  OUTPUT has(Nat total);
-  TRANSITION Count WHEN INPUT push() @@{ total <- total + Step; OUTPUT has(total); @@}
-}
-"""
 CALLER = """PROGRAM Caller;
 CONSTANT Set<Principal> N;
 ROLE Node : N {
@@ -44,20 +35,6 @@ ROLE Node : N {
 def run(*words: object) -> None:
     done = subprocess.run([str(each) for each in words], capture_output=True, text=True)
     assert done.returncode == 0, (words, done.stdout, done.stderr)
-
-
-def submit(hosts: Hosts, program: str, text: str, expected: str, watcher: int = 0) -> None:
-    """Gives r0 an input, and waits for an output at the watcher."""
-    hosts.parley(0, "submit", "--node", "r0", "--program", program, text)
-    words = [str(BUILD / "bin/parley"), "watch", "kv.toml", "--all", "-p", program]
-    words = ["timeout", "20", *words, "--node", f"r{watcher}"]
-    lines = []
-    with subprocess.Popen(words, cwd=hosts.home(watcher), stdout=subprocess.PIPE) as watch:
-        for line in watch.stdout or []:
-            lines.append(line.decode())
-            if expected in lines[-1]:
-                return watch.terminate()
-    raise AssertionError(f"expected {expected}, found {lines}")
 
 
 def add_one(name: str) -> Callable[[Hosts, int], None]:
@@ -176,7 +153,7 @@ class Template:
         return set(re.findall(rf"{self.name} has edition (\d)", self.hosts.log(index)[since:]))
 
 
-class UpgradeTest(HostsTest):
+class UpgradeTest(CounterTest):
     def add_kind(self, kind: Kind) -> int:
         """Returns the revision."""
         hosts = self.hosts
@@ -228,27 +205,15 @@ class UpgradeTest(HostsTest):
                 plugin.install_edition(1)
             self.assertEqual(hosts.exits(), "")
 
-    def write_counter(self, step: int, text: str = COUNTER) -> None:
-        hosts = self.hosts
-        hosts.tables = (
-            "[[program]]\nname = 'counter'\nsource = 'counter.mommie'\nstore = 'journal'\n"
-            f"constants = {{ N = 'replicas', Step = {step} }}\n"
-        )
-        hosts.write()
-        for index in NODES:
-            (hosts.home(index) / "counter.mommie").write_text(text)
-
-    def push(self, total: int) -> None:
-        self.hosts.expect(0, "GET first", "1")
-        submit(self.hosts, "counter", "push()", f"has({total})")
-
     def test_a_program_keeps_its_state_across_an_edit_and_restarts(self) -> None:
         hosts = self.hosts
         self.write_counter(100)
         hosts.begin()
         self.push(100)
-        self.push(200)
         self.write_counter(10)
+        next(hosts.home(0).glob("data/r0/[0-9]*.code")).unlink()
+        hosts.restart(0)
+        self.push(200)  # Without its record, the node keeps the source that it last ran.
         hosts.restart(*NODES)
         self.push(210)
         self.write_counter(1, COUNTER.replace("  VAR", "  VAR Bool is_new = TRUE;\n  VAR"))
@@ -344,6 +309,7 @@ class UpgradeTest(HostsTest):
         add_one("meter")(hosts, 1)
         for index in NODES:
             hosts.expect(index, "PARLEY.CALL meter read", "total 1.")
+        wait_until("the warning", lambda: "condition builds_differ" in hosts.log(0))
         hosts.restart(*NODES)
         add_one("meter")(hosts, 2)
         hosts.install_meter([2], "-DFACTOR=2")
@@ -358,6 +324,20 @@ class UpgradeTest(HostsTest):
         hosts.restart(*NODES)
         add_one("meter")(hosts, 3)
         self.assertNotIn("Warning", hosts.parley(2, "plan"))
+
+    def test_a_founder_whose_build_gives_other_results_does_not_serve(self) -> None:
+        hosts = self.hosts
+        hosts.tables, hosts.served = table("meter", "'meter'"), ["meter"]
+        hosts.install_meter([0, 1])
+        hosts.install_meter([2], "-DFACTOR=2")
+        hosts.begin()
+        add_one("meter")(hosts, 1)
+        self.assertIn("that gives other results", hosts.log(2))
+        self.assertNotIn("object meter: quorum reached", hosts.log(2))
+        folders = [hosts.home(index) / f"data/r{index}/plugins.kept" for index in (0, 2)]
+        shutil.copytree(folders[0], folders[1], dirs_exist_ok=True)
+        hosts.restart(2)
+        hosts.expect(2, "PARLEY.CALL meter read", "total 1.")
 
     def test_a_kept_build_finds_the_libraries_beside_its_plugin_folder(self) -> None:
         hosts = self.hosts

@@ -12,7 +12,7 @@ verb_campaign() {
     fail "campaign takes one name; see ./dev help"
   verb_setup
   case $1 in
-    simulate | storage | byzantine | dapps | explore | redis | operator | apply | nodes)
+    simulate | storage | byzantine | dapps | explore | redis | operator | apply | nodes | losses)
       configure_gcc
       compile build parley every_plugin
       "campaign_$1"
@@ -139,6 +139,30 @@ simulate_node_rows() {
     grep -E '"(invariant|message|command)":' "$report" || true
     first=$((first + seeds))
   done
+  return "$status"
+}
+
+# Damages any number of disks. A backend that cannot recover gets a tenth of the seeds, and an apply,
+# without which simulated nodes renew nothing.
+campaign_losses() {
+  local report=build/losses.json first=1 status=0 name seeds plan options
+  compile build sim_node_test
+  printf '%-16s %6s %8s %10s\n' backend seeds excused violations
+  for name in multi_paxos chain primary_backup vertical_paxos program pbft hotstuff; do
+    seeds=${PARLEY_SIMULATE_SEEDS:-10000} plan=build/losses_$name.toml options=()
+    if [[ $name =~ program|pbft|hotstuff ]]; then
+      seeds=$(((seeds + 9) / 10)) options=(--apply "tests/sim/apply/$name.toml" --renew kv)
+    fi
+    sed "s|^deployment = .*|deployment = \"../tests/sim/apply/$name.toml\"|" \
+      tests/sim/node/losses.toml >"$plan"
+    build/bin/parley simulate "$plan" "${options[@]}" --first "$first" --seeds "$seeds" \
+      --no-digest --jobs "${PARLEY_JOBS:-$(nproc)}" --json >"$report" || status=1
+    printf '%-16s %6s %8s %10s\n' "$name" "$(number_in "$report" runs)" \
+      "$(excused_in "$report")" "$(grep -c '"command":' "$report" || true)"
+    grep -E '"(invariant|message|command)":' "$report" || true
+    first=$((first + seeds))
+  done
+  build/bin/simulation_tests --area=sim/node --gtest_filter='*Found*' || status=1
   return "$status"
 }
 

@@ -40,8 +40,7 @@ void BackupMonitor::poll() {
     if (backup == nullptr) backup = std::make_unique<ObjectBackup>(environment_, name, archive_);
     const InstanceHealth* const health = health_.find(source.instance);
     // The positions that peers report say nothing about a log that they have not confirmed.
-    const bool votes =
-        environment_.kernel().participation(source.instance) == Participation::Voting;
+    const bool votes = health_.participation(source.instance) == Participation::Voting;
     const auto complete_at =
         health == nullptr || !votes ? std::nullopt : health->complete_at(environment_.now());
     backup->poll(source, complete_at, settings_);

@@ -7,6 +7,7 @@
 
 #include "apps/assembly/plugin_uses.h"
 #include "apps/control/revision/plugin_pin.h"
+#include "apps/text/numbered.h"
 #include "core/base/overloaded.h"
 #include "core/text/text.h"
 
@@ -101,6 +102,31 @@ std::string describe_beside(const ObjectCode& code, const ObjectCode& other) {
   if (pin_of_code(code).is_rebuild_of(pin_of_code(other)))
     shown.version = pin_of_code(code).describe();
   return describe_code(shown);
+}
+
+std::vector<Bytes> results_of_examples(Object& object) {
+  constexpr std::size_t any_number = 2;
+  std::vector<Bytes> results;
+  for (const std::string& words : object.examples()) {
+    if (const std::optional<Bytes> method = object.parse_method(numbered(words, any_number)))
+      object.describe(results.emplace_back(object.apply(*method)));
+  }
+  return results;
+}
+
+std::string digest_of_examples(Object& initial) {
+  constexpr int rounds = 3;  // A read may come before the writes.
+  Fingerprint examples;
+  Fingerprint results;
+  for (const std::string& words : initial.examples()) examples.add(view_of(words));
+  for (int round = 0; round < rounds; ++round) {
+    for (const Bytes& result : results_of_examples(initial)) results.add(result);
+  }
+  return std::to_string(examples.value()) + ' ' + std::to_string(results.value());
+}
+
+bool behave_differently(std::string_view left, std::string_view right) {
+  return left != right && left.substr(0, left.find(' ')) == right.substr(0, right.find(' '));
 }
 
 std::string how_to_change_code(const Tables& tables, const ObjectEntry& object) {

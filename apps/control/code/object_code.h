@@ -40,6 +40,14 @@ std::string describe_code(const ObjectCode& code);
 /// The same, with the digest if `other` is another build of the same version.
 std::string describe_beside(const ObjectCode& code, const ObjectCode& other);
 
+/// Applies each example of the object once, and returns the results.
+std::vector<Bytes> results_of_examples(Object& object);
+/// "EXAMPLES RESULTS": a digest of each, from the initial state. Peers compare it, so it must stay
+/// the same in every release.
+std::string digest_of_examples(Object& initial);
+/// Whether two such digests show that the same examples have different results.
+bool behave_differently(std::string_view left, std::string_view right);
+
 /// The steps that change the code of the object, for messages.
 std::string how_to_change_code(const Tables& tables, const ObjectEntry& object);
 

@@ -7,6 +7,7 @@
 #include "apps/assembly/plugin_uses.h"
 #include "apps/control/code/frozen_marker.h"
 #include "apps/control/code/kept_plugins.h"
+#include "apps/control/repair/history_monitor.h"
 #include "apps/control/start/greeter.h"
 #include "apps/service/freeze.h"
 #include "core/api/checkpoint.h"
@@ -26,9 +27,7 @@ FilePath unconfirmed_build_marker(const FilePath& directory, const ObjectEntry& 
 }
 
 bool has_founded_history(const Node& kernel, InstanceId object) {
-  const auto* const exchange = histories::HistoryExchange::of(kernel);
-  const histories::ObjectHistory* const history =
-      exchange == nullptr ? nullptr : exchange->find(object);
+  const histories::ObjectHistory* const history = history_on(kernel, object);
   return history == nullptr || history->has_founded();
 }
 
@@ -138,9 +137,9 @@ void ObjectCodes::on_peer_greeted(PrincipalId peer, ByteView extensions) {
 bool ObjectCodes::admit(const Arrived& arrived) {
   Replica* const replica = find(arrived.frame.instance);
   if (replica == nullptr) return true;
-  if (peers_.difference(arrived.frame.issuer, replica->id) != nullptr ||
-      peers_.difference(arrived.from, replica->id) != nullptr ||
-      would_replay_other_build(*replica, arrived.from)) {
+  if (would_replay_other_build(*replica, arrived.from) ||
+      peers_.difference(arrived.frame.issuer, replica->id) != nullptr ||
+      peers_.difference(arrived.from, replica->id) != nullptr) {
     return false;
   }
   // Two empty nodes with the same rebuilt file must not confirm each other.
@@ -186,9 +185,8 @@ const std::string* ObjectCodes::objection(PrincipalId peer, InstanceId instance)
 bool ObjectCodes::would_replay_other_build(Replica& replica, PrincipalId peer) {
   const RecoveryGuard* const guard = environment_.kernel().recovery_guard();
   if (guard == nullptr || (!replica.is_new && !guard->has_unrepaired_loss())) return false;
-  const auto* const exchange = histories::HistoryExchange::of(environment_.kernel());
-  if (!peers_.has_other_build(peer, replica.id) || exchange == nullptr) return false;
-  const histories::ObjectHistory* const history = exchange->find(replica.id);
+  if (!peers_.has_other_build(peer, replica.id) || guard->histories() == nullptr) return false;
+  const histories::ObjectHistory* const history = history_on(environment_.kernel(), replica.id);
   const bool is_late = replica.is_new && history != nullptr && !history->has_founded() &&
                        history->state().stage != histories::Stage::Unidentified;
   if (!is_late && !guard->has_unrepaired_loss()) return false;

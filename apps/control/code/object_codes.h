@@ -34,6 +34,8 @@ class ObjectCodes final : public PeerFilter {
   Result<bool> follow_tables(const Reload& next);
   Bytes announcement() const;
 
+  const PeerCodes& peers() const { return peers_; }
+
   /// Why the object cannot be frozen; empty if it can. Precondition of both: the node hosts it.
   std::string freeze_obstacle(InstanceId id);
   /// Logs a freeze or its end. `done` learns whether a quorum has confirmed it.

@@ -2,6 +2,7 @@
 #include "apps/control/code/peer_codes.h"
 #include "apps/control/revision/checked_record.h"
 #include "apps/control/revision/plugin_pin.h"
+#include "apps/control/revision/revision_control.h"
 #include "core/kernel/recovery/guard.h"
 
 namespace parley {
@@ -57,13 +58,23 @@ PeerCodes::PeerCodes(NodeEnvironment& environment) : environment_(environment) {
 bool PeerCodes::follow_tables() {
   std::erase_if(own_, [&](const auto& each) { return tables_.instance(each.first) == nullptr; });
   std::erase_if(own_pins_, [&](const auto& each) { return !own_.contains(each.first); });
+  // A revision that starts an object has checked the build on every node.
+  revision::RevisionLoader* const loader = environment_.revision_loader();
+  const bool tries_examples =
+      loader != nullptr && (own_.empty() || tables_.deployment.revision == 0);
   bool has_news = false;
   for (const ObjectEntry& object : tables_.deployment.objects) {
     if (own_.contains(object.instance)) continue;
     const ObjectCode& code = own_[object.instance] = code_of(tables_, object);
     const Plugin& type = *tables_.plugins_of(object).find(PARLEY_KIND_OBJECT, object.object.name);
-    if (!type.build.empty() && own_pins_.size() < announced_pins_max)
+    if (!type.build.empty() && own_pins_.size() < announced_pins_max) {
       own_pins_[object.instance] = revision::pin_of(type);
+      const bool is_shared = object.hosts().contains(self_) && object.hosts().size() > 1;
+      behaviours_[{self_, object.instance}] = {
+          revision::pin_of(type), tries_examples && is_shared && !code.is_built_in()
+                                      ? loader->try_examples(type, object.object.config)
+                                      : ""};
+    }
     has_news = has_news || !is_implied_code(code);
     announced_.for_each([&](PrincipalId peer) { compare(peer, object); });
   }
@@ -77,7 +88,9 @@ Bytes PeerCodes::announcement(const std::set<InstanceId>& established) const {
   for (const auto& [instance, pin] : own_pins_) {
     out.u16(instance.value | pin_entry_bit);
     out.flag(false);
-    ObjectCode entry{.plugin = established.contains(instance) ? "" : "new", .version = pin};
+    ObjectCode entry{.plugin = established.contains(instance) ? "" : "new",
+                     .version = pin,
+                     .compatible_version = behaviours_.at({self_, instance}).examples};
     if (remembered_.contains(instance)) entry.settings = remembered_.at(instance);
     write_code(out, entry);
   }
@@ -91,6 +104,10 @@ Bytes PeerCodes::announcement(const std::set<InstanceId>& established) const {
 }
 
 void PeerCodes::on_announcement(PrincipalId peer, ByteView extensions) {
+  // The rest of a hello changes often.
+  const std::uint64_t digest =
+      fingerprint(extensions.first(extensions.size() - after_codes(extensions).size()));
+  if (std::exchange(last_announcements_[peer], digest) == digest) return;
   std::erase_if(differences_, [&](const auto& each) { return each.first.first == peer; });
   (extensions.empty() ? announced_ : outdated_).erase(peer);
   (extensions.empty() ? outdated_ : announced_).insert(peer);
@@ -105,6 +122,7 @@ void PeerCodes::on_announcement(PrincipalId peer, ByteView extensions) {
     const InstanceId pinned{static_cast<std::uint16_t>(instance.value ^ pin_entry_bit)};
     if (!code || pinned.value > instance_number_max) continue;
     new_pins_.erase({peer, pinned});
+    behaviours_[{peer, pinned}] = {code->version, code->compatible_version};
     (code->plugin.empty() ? their_pins_ : new_pins_)[{peer, pinned}] = code->version;
     remembered_by_[{peer, pinned}] = own_build_of(environment_.name(self_), *code);
   }
@@ -146,11 +164,39 @@ bool PeerCodes::remember_build(PrincipalId peer, InstanceId object, bool is_foun
   return true;
 }
 
+bool PeerCodes::gives_other_results(PrincipalId peer, InstanceId object) const {
+  if (!behaviours_.contains({peer, object}) || !behaviours_.contains({self_, object})) return false;
+  const Behaviour& theirs = behaviours_.at({peer, object});
+  const Behaviour& own = behaviours_.at({self_, object});
+  return theirs.pin != own.pin && behave_differently(theirs.examples, own.examples);
+}
+
+std::vector<std::string> PeerCodes::objects_with_other_builds() const {
+  std::set<std::string> names;
+  for (const auto& [place, theirs] : behaviours_) {
+    const ObjectEntry* const object = tables_.deployment.object(place.second);
+    if (object != nullptr && object->hosts().includes({self_, place.first}) &&
+        own_pins_.contains(place.second) && is_rebuilt_pin(theirs.pin, own_pins_.at(place.second)))
+      names.insert(object->name);
+  }
+  return {names.begin(), names.end()};
+}
+
 void PeerCodes::compare(PrincipalId peer, const ObjectEntry& object) {
   const auto found = theirs_.find({peer, object.instance});
   if (found == theirs_.end()) return;
   const ObjectCode& own = own_.at(object.instance);
   const ObjectCode code = found->second.value_or(built_in_code(own.plugin));
+  if (code == own && gives_other_results(peer, object.instance)) {
+    const std::string& reason = differences_[found->first] =
+        environment_.name(peer) + " runs a build of " + describe_code(own) +
+        " that gives other results";
+    return environment_.log(
+        LogLevel::Error,
+        "object " + object.name + ": " + reason +
+            ", so the two do not replicate it. Give the node with the wrong build the folder "
+            "plugins.kept of another node, and restart it");
+  }
   if (are_compatible(code, own)) return;
   const std::vector<PrincipalEntry>& nodes = tables_.deployment.principals;
   const std::string& text = differences_[found->first] =

@@ -6,9 +6,9 @@
 //
 //   extensions = objects:varint { instance:u16 is_built_in:flag [code] }
 //
-// An entry whose number has the highest bit set has the pin of a user's plugin as its version, and
-// the remembered builds of other nodes as its settings.
-// The identity of the cluster follows (revision/cluster_identity.h).
+// An entry whose number has the highest bit set has the pin of a user's plugin as its version, its
+// digest_of_examples as its compatible version, and the remembered builds of other nodes as its
+// settings. Greeter::set_logs describes what follows.
 #pragma once
 
 #include <set>
@@ -48,11 +48,19 @@ class PeerCodes {
   bool is_unconfirmed(PrincipalId peer, InstanceId object) const {
     return new_pins_.contains({peer, object});
   }
+  /// The objects that a peer replicates with another build of the same version and platform.
+  std::vector<std::string> objects_with_other_builds() const;
   /// Peers that have announced their code, and peers that have greeted without doing so.
   const PrincipalSet& announced() const { return announced_; }
   const PrincipalSet& outdated() const { return outdated_; }
 
  private:
+  struct Behaviour {
+    std::string pin{};
+    std::string examples{};  ///< As digest_of_examples; empty if it is unknown.
+  };
+
+  bool gives_other_results(PrincipalId peer, InstanceId object) const;
   void compare(PrincipalId peer, const ObjectEntry& object);
 
   NodeEnvironment& environment_;
@@ -67,6 +75,9 @@ class PeerCodes {
   /// The pins of peers, by object and by the peer's name.
   std::map<InstanceId, std::map<std::string, std::string>> remembered_;
   decltype(their_pins_) remembered_by_;  ///< What each peer remembers of this node.
+  /// From the latest hello of each peer, and of this node.
+  std::map<std::pair<PrincipalId, InstanceId>, Behaviour> behaviours_;
+  std::map<PrincipalId, std::optional<std::uint64_t>> last_announcements_;  ///< Their digests.
   PrincipalSet announced_;
   PrincipalSet outdated_;
   std::map<std::pair<PrincipalId, InstanceId>, std::string> differences_;

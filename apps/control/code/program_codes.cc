@@ -5,6 +5,7 @@
 #include "apps/control/revision/checked_record.h"
 #include "apps/control/revision/differences.h"
 #include "apps/control/revision/revision_control.h"
+#include "apps/control/start/first_document.h"
 #include "apps/service/coverage_mark.h"
 #include "core/kernel/log_entry.h"
 
@@ -79,6 +80,26 @@ Result<std::shared_ptr<const Tables>> tables_of_writer(const LogWriter& writer,
   if (tables && (*tables)->deployment.program(program.instance) != nullptr) return tables;
   return other_source_error("program " + program.name,
                             tables ? "" : ", which cannot be loaded: " + tables.error().message);
+}
+
+/// Release 0.3.0 kept no document. Beside one, a missing record has been lost, and the code of that
+/// document has written the log.
+bool has_lost_other_writer(const FilePath& directory, const Tables& tables, InstanceId instance,
+                           const ProgramCodes::ReadTables& read) {
+  const Result<std::string> kept = kept_document(directory).read();
+  if (!kept || tables.deployment.revision > 0 || tables.instance(instance)->store.name.empty() ||
+      !writers_file(directory, instance).is_missing())
+    return false;
+  const auto earlier = read({*kept});
+  if (!earlier) return false;
+  const auto code_in = [&](const Tables& each) -> std::uint64_t {
+    const auto route =
+        std::ranges::find(each.instances, tables.instance(instance)->name, &InstanceRoute::name);
+    if (route == each.instances.end()) return 0;
+    const ObjectEntry* const object = each.deployment.object(route->id);
+    return object == nullptr ? route->code : code_of_backend(*object);
+  };
+  return code_in(**earlier) != 0 && code_in(**earlier) != code_in(tables);
 }
 
 std::vector<StoreChange> as_changes(InstanceId instance, const Recovered& log) {
@@ -211,8 +232,14 @@ std::vector<revision::Document> ProgramCodes::documents_in(const FilePath& direc
   return documents;
 }
 
-Status ProgramCodes::check(const FilePath& directory, const Tables& tables,
+Status ProgramCodes::check(const FilePath& directory, const Tables& tables, PrincipalId self,
                            const ReadTables& read) {
+  for (const InstanceRoute& route : tables.instances) {
+    const ObjectEntry* const object = tables.deployment.object(route.id);
+    if (route.hosts.contains(self) && (object == nullptr || code_of_backend(*object) != 0) &&
+        has_lost_other_writer(directory, tables, route.id, read))
+      return other_source_error(route.name, "");
+  }
   for (const ObjectEntry& object : tables.deployment.objects) {
     const std::optional<LogWriters> found = read_writers(directory, object.instance);
     if (found && code_of_backend(object) != 0 && found->latest.code != code_of_backend(object))

@@ -28,7 +28,8 @@ class ProgramCodes {
   Status prepare(const Tables& next, std::map<InstanceId, Recovered>& logs, bool is_boot);
 
   /// Whether the declarations allow the tables to start from this directory. It writes nothing.
-  static Status check(const FilePath& directory, const Tables& tables, const ReadTables& read);
+  static Status check(const FilePath& directory, const Tables& tables, PrincipalId self,
+                      const ReadTables& read);
 
   /// The documents that the node needs to read the logs in this directory.
   static std::vector<revision::Document> documents_in(const FilePath& directory);

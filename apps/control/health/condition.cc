@@ -75,6 +75,8 @@ constexpr ConditionRule rules_by_kind[] = {
      "file."},
     {ConditionKind::PluginNotApplied, "plugin_not_applied", ConditionEffect::Warning,
      "Run parley plan and parley apply, or put the running build back into the plugin folder."},
+    {ConditionKind::BuildsDiffer, "builds_differ", ConditionEffect::Warning,
+     "Copy one build of the plugin to every host, and run parley apply."},
     {ConditionKind::FilesDiffer, "files_differ", ConditionEffect::Warning,
      "Give every host the current file, and reload."},
     {ConditionKind::VersionsDiffer, "versions_differ", ConditionEffect::Warning,

@@ -43,6 +43,7 @@ enum class ConditionKind : std::uint8_t {
   MemberMissing,
   ChangeUnfinished,
   PluginNotApplied,
+  BuildsDiffer,
   FilesDiffer,
   VersionsDiffer,
   QuotaNear,

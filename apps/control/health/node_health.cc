@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "apps/control/repair/history_monitor.h"
+#include "apps/control/repair/lost_logs.h"
 #include "apps/service/object_service.h"
 #include "apps/service/object_status.h"
 #include "apps/text/quantity.h"
@@ -51,10 +52,11 @@ bool has_configuration_master(const Tables& tables, const InstanceRoute& route) 
 
 }  // namespace
 
-NodeHealth::NodeHealth(NodeEnvironment& environment, const PeerFilter& codes,
+NodeHealth::NodeHealth(NodeEnvironment& environment, const PeerFilter& codes, LostLogs& losses,
                        std::function<bool(InstanceId)> is_starting)
     : environment_(environment),
       codes_(codes),
+      losses_(losses),
       is_starting_(std::move(is_starting)),
       tick_(environment.driver().make_timer([this] { on_tick(); })) {}
 
@@ -114,9 +116,9 @@ void NodeHealth::observe(Time now) {
       continue;
     }
     const InstanceId id = watched.route->id;
-    if (emptied_.holds(id)) emptied_.review(*watched.route, watched.health.verdict(now).available);
-    const Participation participation =
-        emptied_.holds(id) ? Participation::Recovering : kernel_.participation(id);
+    if (losses_.needs_peers(id))
+      losses_.review(*watched.route, watched.health.verdict(now).available);
+    const Participation participation = losses_.participation(id);
     InstanceHealth::View view{.available = works && participation == Participation::Voting,
                               .membership = kernel_.membership(watched.route->id),
                               .recovering = participation == Participation::Recovering,
@@ -249,9 +251,9 @@ void NodeHealth::log_leader_and_quorum(Watched& watched, Time now) {
 std::optional<Condition> NodeHealth::participation_fault(const InstanceRoute& route) const {
   if (const std::string* const reason = kernel_.suspension(route.id))
     return condition_of(ConditionKind::Suspended, route, "suspended on this node: " + *reason);
-  if (emptied_.holds(route.id))
-    return condition_of(ConditionKind::Recovering, route, EmptiedReplicas::obstacle(route));
-  switch (kernel_.participation(route.id)) {
+  if (const std::string obstacle = losses_.obstacle(route); !obstacle.empty())
+    return condition_of(ConditionKind::Recovering, route, obstacle);
+  switch (participation(route.id)) {
     case Participation::Voting:
       break;
     case Participation::Unconfirmed:
@@ -355,6 +357,10 @@ void NodeHealth::report(std::optional<InstanceId> only, Conditions& out) {
     const std::string fault = machine == nullptr ? "" : hierarchy_unready_reason(*machine);
     if (!fault.empty()) out.push_back(condition_of(ConditionKind::OutsideHierarchy, route, fault));
   }
+}
+
+Participation NodeHealth::participation(InstanceId instance) const {
+  return losses_.participation(instance);
 }
 
 const InstanceHealth* NodeHealth::find(InstanceId instance) const {

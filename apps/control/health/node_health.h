@@ -13,10 +13,11 @@
 #include "apps/control/health/instance_health.h"
 #include "apps/control/health/peer_probes.h"
 #include "apps/control/node_environment.h"
-#include "apps/control/repair/emptied_replicas.h"
 #include "apps/service/member_changer.h"
 
 namespace parley {
+
+class LostLogs;
 
 class NodeHealth {
  public:
@@ -36,7 +37,7 @@ class NodeHealth {
   };
 
   /// The references outlive it. `is_starting`: whether a revision is still starting an instance.
-  NodeHealth(NodeEnvironment& environment, const PeerFilter& codes,
+  NodeHealth(NodeEnvironment& environment, const PeerFilter& codes, LostLogs& losses,
              std::function<bool(InstanceId)> is_starting);
 
   /// Precondition: the node has booted.
@@ -54,7 +55,8 @@ class NodeHealth {
   const InstanceHealth* find(InstanceId instance) const;
   /// Under a configuration master: how many members the object should have. Otherwise 0.
   std::size_t wanted_members(InstanceId instance) const;
-  EmptiedReplicas& emptied() { return emptied_; }
+  /// As LostLogs::participation.
+  Participation participation(InstanceId instance) const;
   const PeerProbes& probes() const { return probes_; }
   /// Takes the progress of peers from their replies to this node's pings.
   MemberChanger::Progress progress() const;
@@ -81,6 +83,7 @@ class NodeHealth {
 
   NodeEnvironment& environment_;
   const PeerFilter& codes_;
+  LostLogs& losses_;
   std::function<bool(InstanceId)> is_starting_;
   const Tables& tables_ = environment_.tables();
   const Node& kernel_ = environment_.kernel();
@@ -88,7 +91,6 @@ class NodeHealth {
   std::unique_ptr<ServiceDriver::Timer> tick_;
   std::vector<Watched> watched_;
   PeerProbes probes_;
-  EmptiedReplicas emptied_{environment_};
   bool running_ = false;
   std::uint32_t ticks_since_ping_ = 0;
   std::uint64_t syncs_ = 0;  ///< Completed when the disk was last seen to work,

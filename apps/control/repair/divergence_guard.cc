@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/control/repair/log_witness.h"
 #include "apps/control/repair/recovery_steps.h"
 #include "apps/service/coverage_mark.h"
 #include "core/kernel/recovery/policy.h"
@@ -167,6 +168,7 @@ std::string DivergenceGuard::why_never_rebuilt() const {
     return recovery::on_data_loss(tables_, *route, self_) == OnDataLoss::Refuse;
   };
   if (manual_recovery_steps(tables_, self_) ||
+      std::ranges::any_of(witnessed_instances(tables_, self_), would_be_lost) ||
       std::ranges::any_of(recovery::guarded_objects(tables_, self_), would_be_lost)) {
     return "a backend or program of this node cannot recover its data from its peers";
   }

@@ -13,17 +13,17 @@ namespace {
 /// Every first start waits for a moment, which is not worth a line in the log.
 constexpr Duration obstacle_log_delay = 1s;
 
-const histories::ObjectHistory* history_on(const Node& node, InstanceId instance) {
-  const auto* exchange = histories::HistoryExchange::of(node);
-  return exchange == nullptr ? nullptr : exchange->find(instance);
-}
-
 PrincipalSet foreign_peers_of(const Node& node) {
   const auto* exchange = histories::HistoryExchange::of(node);
   return exchange == nullptr ? PrincipalSet{} : exchange->foreign_peers();
 }
 
 }  // namespace
+
+const histories::ObjectHistory* history_on(const Node& node, InstanceId instance) {
+  const auto* exchange = histories::HistoryExchange::of(node);
+  return exchange == nullptr ? nullptr : exchange->find(instance);
+}
 
 bool awaits_rollout(const Node& node, InstanceId object) {
   const histories::ObjectHistory* history = history_on(node, object);
@@ -126,8 +126,9 @@ void HistoryMonitor::poll() {
   for (const InstanceRoute& route : node_.tables().instances) {
     // The next poll repeats a write that has failed.
     const histories::ObjectHistory* const history = history_on(node_, route.id);
-    if (history != nullptr && !history->knowing_history().empty())
-      static_cast<void>(record_known_cluster(environment_.directory()).ok());
+    if (!is_cluster_recorded_ && history != nullptr &&
+        (!history->knowing_history().empty() || history_id_on(node_, route.id) != 0))
+      is_cluster_recorded_ = record_known_cluster(environment_.directory()).ok();
     Logged& logged = logged_[route.id];
     if (const std::uint64_t id = history_id_on(node_, route.id);
         std::exchange(logged.id, id) != id && id != 0) {

@@ -12,6 +12,13 @@
 
 namespace parley {
 
+namespace histories {
+class ObjectHistory;
+}  // namespace histories
+
+/// Null if the node compares no history for the instance.
+const histories::ObjectHistory* history_on(const Node& node, InstanceId instance);
+
 /// Whether the object is new, and most running nodes do not have it yet. The node is ready without
 /// it, because a rollout that waits for each node would never finish.
 bool awaits_rollout(const Node& node, InstanceId object);
@@ -45,6 +52,7 @@ class HistoryMonitor {
   const Node& node_ = environment_.kernel();
   std::map<InstanceId, Logged> logged_;
   PrincipalSet logged_foreign_;
+  bool is_cluster_recorded_ = false;
 };
 
 }  // namespace parley

@@ -52,15 +52,6 @@ std::string steps_to_salvage(const std::string& object, const std::string& node)
       object, node);
 }
 
-std::string steps_to_restart_program(const std::string& program, const std::string& node) {
-  return fmt::format(
-      "  2. Otherwise keep {1} stopped; {0} treats it as crashed.\n"
-      "  3. To restart {0} with an empty state, remove it from the file, run `parley apply FILE "
-      "--delete {0} --without {1}`, and add it again. Keep every directory, because it also holds "
-      "the node's objects.",
-      program, node);
-}
-
 }  // namespace
 
 std::optional<std::string> manual_recovery_steps(const Tables& tables, PrincipalId self) {
@@ -79,11 +70,7 @@ std::optional<std::string> manual_recovery_steps(const Tables& tables, Principal
     return text("no other node hosts object " + route->name, steps_to_salvage(route->name, node));
   }
   const InstanceRoute* route = recovery::first_unrecoverable(tables, self);
-  if (route == nullptr) return std::nullopt;
-  if (deployment.object(route->id) == nullptr) {
-    return text("program " + route->name + " cannot restore it from its peers",
-                steps_to_restart_program(route->name, node));
-  }
+  if (route == nullptr || deployment.object(route->id) == nullptr) return std::nullopt;
   const ObjectEntry& object = *deployment.object(route->id);
   const std::string& backend = object.backend.name;
   const Capabilities capabilities{tables, object};

@@ -53,7 +53,7 @@ struct LocalFacts {
   bool has_outdated_objects = false;  ///< An object runs another build until the node restarts.
   std::vector<InstanceId> suspended{};
   std::map<InstanceId, std::uint64_t> program_codes{};  ///< As in InstanceRoute.
-  std::vector<InstanceId> lost{};                       ///< As lost_objects in renewal.h.
+  std::vector<InstanceId> lost{};                       ///< As LostLogs::objects_to_renew.
 };
 
 /// The part of a report that release 0.3.0 neither sends nor decodes.

@@ -5,6 +5,7 @@
 
 #include "apps/control/revision/code_rollout.h"
 #include "apps/control/revision/differences.h"
+#include "apps/control/revision/renewal.h"
 #include "apps/control/revision/running_change.h"
 #include "apps/service/resp_settings.h"
 #include "core/kernel/dapp_factory.h"
@@ -419,7 +420,8 @@ class Planner {
     const ProgramEntry* const was = running_.deployment.program(id_of(now.name));
     if (was == nullptr || !has_same_wires(was->wires, now.wires)) return false;
     const ProgramDifferences found = differences(*was, running_, now, wanted_);
-    if (!found.changes_code) return true;
+    const PrincipalSet stopped = nodes_listing(survey_, &LocalFacts::suspended, was->instance);
+    if (!found.changes_code) return stopped.empty() || !is_listed(request_.deletes, now.name);
     if (!found.obstacle.empty()) program_obstacles_[now.name] = " (" + found.obstacle + ')';
     if (!found.obstacle.empty() || !pins_builds_ || is_listed(request_.deletes, now.name))
       return false;

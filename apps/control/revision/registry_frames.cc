@@ -6,14 +6,13 @@
 
 namespace parley::revision {
 
-constexpr std::uint8_t registry_frame_kind = 8;
-
-std::optional<Frame> seal_registry_frame(const Greeter& greeter, PrincipalId to, ByteView message) {
+std::optional<Frame> seal_registry_frame(const Greeter& greeter, PrincipalId to, ByteView message,
+                                         SealedKind kind) {
   SharedBytes body = written([&](Writer& out) {
     out.u8(heartbeat_mark);
     out.varint(to.value);
     out.u64(0);  // The place of a heartbeat's stamp.
-    out.u8(registry_frame_kind);
+    out.u8(static_cast<std::uint8_t>(kind));
     out.bytes(message);
   });
   std::optional<SharedBytes> evidence = greeter.seal(to, body);
@@ -22,10 +21,10 @@ std::optional<Frame> seal_registry_frame(const Greeter& greeter, PrincipalId to,
 }
 
 std::optional<ByteView> open_registry_frame(const Greeter& greeter, PrincipalId from,
-                                            PrincipalId self, ByteView frame) {
+                                            PrincipalId self, ByteView frame, SealedKind kind) {
   Reader in{frame};
   if (in.u8() != heartbeat_mark || in.varint() != self.value || in.u64() != 0 ||
-      in.u8() != registry_frame_kind) {
+      in.u8() != static_cast<std::uint8_t>(kind)) {
     return std::nullopt;
   }
   const ByteView message = in.bytes();

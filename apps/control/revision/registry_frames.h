@@ -10,10 +10,15 @@
 
 namespace parley::revision {
 
+/// The marks of LogWitness travel in the same way.
+enum class SealedKind : std::uint8_t { Registry = 8, LogMarks = 9 };
+
 /// Nullopt: no rule of authentication covers the pair.
-std::optional<Frame> seal_registry_frame(const Greeter& greeter, PrincipalId to, ByteView message);
+std::optional<Frame> seal_registry_frame(const Greeter& greeter, PrincipalId to, ByteView message,
+                                         SealedKind kind = SealedKind::Registry);
 /// The message, if the frame is one of these, is meant for `self` and is authentic.
 std::optional<ByteView> open_registry_frame(const Greeter& greeter, PrincipalId from,
-                                            PrincipalId self, ByteView frame);
+                                            PrincipalId self, ByteView frame,
+                                            SealedKind kind = SealedKind::Registry);
 
 }  // namespace parley::revision

@@ -4,26 +4,16 @@
 #include "apps/control/revision/differences.h"
 #include "apps/control/revision/revision_control.h"
 #include "apps/service/coverage_mark.h"
-#include "core/kernel/recovery/guard.h"
 
 namespace parley::revision {
 namespace {
 
 /// The intact voters take turns, so that rival proposals are rare.
 constexpr Duration renewal_turn = 2s;
+/// A Byzantine replica may keep claiming a loss, so the pause between renewals grows up to this.
+constexpr Duration renewal_pause_max = std::chrono::hours{24};
 
-PrincipalSet nodes_listing(const Survey& survey, std::vector<InstanceId> LocalFacts::*list,
-                           InstanceId object) {
-  PrincipalSet nodes;
-  for (const auto& [node, facts] : survey.local) {
-    if (std::ranges::count(facts.*list, object) > 0) nodes.insert(node);
-  }
-  return nodes;
-}
-
-/// A Byzantine replica must not be able to cause handovers.
 PrincipalSet damaged_hosts(const ObjectEntry& object, const Survey& survey) {
-  if (object.is_byzantine()) return {};
   return nodes_listing(survey, &LocalFacts::lost, object.instance) & object.hosts();
 }
 
@@ -33,9 +23,14 @@ std::string renewal_obstacle(const ObjectEntry& object, const PrincipalSet& memb
   const auto facts = survey.objects.find(object.instance);
   if (facts == survey.objects.end() || facts->second.members != members)
     return "its members differ from those of the applied file";
-  const PrincipalSet intact =
-      members - nodes_listing(survey, &LocalFacts::suspended, object.instance);
-  if (intact.size() < majority(members.size())) return "it has no intact majority";
+  if (object.is_byzantine() && object.instance.value > instance_number_max / 2)
+    return "the remaining instance numbers are kept for `parley apply`";
+  const PrincipalSet intact = members -
+                              nodes_listing(survey, &LocalFacts::suspended, object.instance) -
+                              damaged_hosts(object, survey);
+  if (intact.size() < (object.is_byzantine() ? members.size() - faulty_max(members.size())
+                                             : majority(members.size())))
+    return "too few of its members are intact";
   return DefinedObject{object, *object.plugins}.immovable_because();
 }
 
@@ -76,6 +71,15 @@ Result<ChangePlan> plan_renewal(const Revision& current, const Survey& survey,
 
 }  // namespace
 
+PrincipalSet nodes_listing(const Survey& survey, std::vector<InstanceId> LocalFacts::*list,
+                           InstanceId instance) {
+  PrincipalSet nodes;
+  for (const auto& [node, facts] : survey.local) {
+    if (std::ranges::count(facts.*list, instance) > 0) nodes.insert(node);
+  }
+  return nodes;
+}
+
 bool is_repaired_by_renewal(const Deployment& deployment, const Catalogue& catalogue) {
   bool is_needed = false;
   for (const ObjectEntry& entry : deployment.objects) {
@@ -87,27 +91,19 @@ bool is_repaired_by_renewal(const Deployment& deployment, const Catalogue& catal
   return is_needed;
 }
 
-std::vector<InstanceId> lost_objects(const Node& kernel) {
-  std::vector<InstanceId> lost;
-  const RecoveryGuard* const guard = kernel.recovery_guard();
-  for (const ObjectEntry& object : kernel.tables().deployment.objects) {
-    if (guard != nullptr && guard->has_lost(object.instance)) lost.push_back(object.instance);
-  }
-  return lost;
-}
-
 Renewal::Renewal(NodeEnvironment& environment, RevisionControl& revisions)
     : environment_(environment), revisions_(revisions) {}
 
 void Renewal::poll() {
   Reconciler& reconciler = revisions_.reconciler();
-  // Before the first apply, nodes exchange reports only during a watch.
-  if (!lost_objects(environment_.kernel()).empty()) return reconciler.watch();
   const Deployment& deployment = environment_.tables().deployment;
   const SharedRevision& current = reconciler.revision();
   const Survey survey = reconciler.last_survey();
   PrincipalSet damaged;
-  for (const ObjectEntry& object : deployment.objects) damaged |= damaged_hosts(object, survey);
+  for (const ObjectEntry& object : deployment.objects) {
+    if (!object.is_byzantine() || environment_.now() >= renewed_at_ + pause_)
+      damaged |= damaged_hosts(object, survey);
+  }
   if (damaged.empty() || (current != nullptr && current->step() != nullptr)) return due_at_.reset();
   const PrincipalSet voters =
       current != nullptr ? current->voters : preferred_voters(deployment, survey.objects, {});
@@ -125,6 +121,10 @@ void Renewal::on_planned(const Result<ChangePlan>& plan) {
   due_at_.reset();
   if (plan && plan->is_new) {
     logged_.clear();
+    const Duration since = environment_.now() - std::exchange(renewed_at_, environment_.now());
+    pause_ = since > 2 * renewal_pause_max
+                 ? renewal_turn
+                 : std::clamp(2 * pause_, renewal_turn, renewal_pause_max);
     environment_.mark(CoverageMark::RenewalBegun);
     environment_.log(LogLevel::Warning, "revision " + std::to_string(plan->next.number) +
                                             " renews the objects in which a member has lost data");

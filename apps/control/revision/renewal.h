@@ -12,18 +12,19 @@ namespace parley::revision {
 
 class RevisionControl;
 
+/// The nodes that report the instance in that list of their facts.
+PrincipalSet nodes_listing(const Survey& survey, std::vector<InstanceId> LocalFacts::*list,
+                           InstanceId instance);
+
 /// Whether some objects cannot restore lost data, and a renewal can repair each of them.
 bool is_repaired_by_renewal(const Deployment& deployment, const Catalogue& catalogue);
-
-/// The objects in which the node must never vote again.
-std::vector<InstanceId> lost_objects(const Node& kernel);
 
 class Renewal {
  public:
   /// Both outlive it.
   Renewal(NodeEnvironment& environment, RevisionControl& revisions);
 
-  /// To be called about once a second.
+  /// To be called about once a second, unless this node has lost data.
   void poll();
 
  private:
@@ -32,6 +33,8 @@ class Renewal {
   NodeEnvironment& environment_;
   RevisionControl& revisions_;
   std::optional<Duration> due_at_;
+  Duration renewed_at_{};
+  Duration pause_{};  ///< After that renewal, before the next one of a Byzantine backend.
   bool is_requesting_ = false;
   std::string logged_;
 };

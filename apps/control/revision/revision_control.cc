@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/revision/revision_control.h"
 
+#include "apps/control/repair/lost_logs.h"
 #include "apps/control/revision/registry_frames.h"
 #include "apps/control/revision/revision_file.h"
 #include "apps/control/start/first_contact.h"
@@ -34,9 +35,10 @@ ChangePlanner planner_for(const std::string& object, const MemberChange& change)
       };
 }
 
-RevisionControl::RevisionControl(NodeEnvironment& environment, MemberChanger::Progress progress,
-                                 RegistryState stored)
+RevisionControl::RevisionControl(NodeEnvironment& environment, const LostLogs& losses,
+                                 MemberChanger::Progress progress, RegistryState stored)
     : environment_(environment),
+      losses_(losses),
       reconciler_(environment.service(), *this, std::move(progress), std::move(stored)),
       timer_(environment.driver().make_timer([this] { poll(); })) {
   if (const SharedRevision& current = reconciler_.revision())
@@ -47,11 +49,11 @@ RevisionControl::RevisionControl(NodeEnvironment& environment, MemberChanger::Pr
 LocalFacts RevisionControl::local_facts() {
   LocalFacts facts = loader_.local_facts();
   facts.followed_file = followed_file_;
-  facts.lost = lost_objects(environment_.kernel());
-  for (const ObjectEntry& object : environment_.tables().deployment.objects) {
-    if (object.hosts().contains(environment_.self()) &&
-        environment_.kernel().suspension(object.instance) != nullptr)
-      facts.suspended.push_back(object.instance);
+  facts.lost = losses_.objects_to_renew();
+  for (const InstanceRoute& route : environment_.tables().instances) {
+    if (route.hosts.contains(environment_.self()) &&
+        environment_.kernel().suspension(route.id) != nullptr)
+      facts.suspended.push_back(route.id);
   }
   for (const ProgramEntry& program : environment_.tables().deployment.programs)
     facts.program_codes[program.instance] = environment_.tables().instance(program.instance)->code;
@@ -85,7 +87,8 @@ IdentityGuard* RevisionControl::identity() {
 
 void RevisionControl::poll() {
   if (RevisionControl::identity() == nullptr) return;
-  renewal_.poll();
+  // Before the first apply, nodes exchange reports only during a watch.
+  losses_.objects_to_renew().empty() ? renewal_.poll() : reconciler_.watch();
   const HistoryIds& ids = identity_.own().known;
   if (ids.empty() || ids == written_ids_) return timer_->start_after(ids.empty() ? 100ms : 1s);
   loader_.write_aside(

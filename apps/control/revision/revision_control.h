@@ -11,6 +11,10 @@
 #include "apps/control/revision/renewal.h"
 #include "apps/control/status/status.h"
 
+namespace parley {
+class LostLogs;
+}  // namespace parley
+
 namespace parley::revision {
 
 /// The work that reads files and loads plugins. No function calls back before it returns.
@@ -30,6 +34,9 @@ class RevisionLoader {
   virtual void plan(SharedRevision current, Planning planning, bool will_apply, Planned done) = 0;
   /// The tables of one document, for the code that wrote a program's log. It blocks.
   virtual Result<std::shared_ptr<const Tables>> tables_of(const Document& document) = 0;
+  /// Runs digest_of_examples (code/object_code.h) where a crash cannot end the node. It blocks.
+  /// Empty if that fails.
+  virtual std::string try_examples(const Plugin& plugin, const Config& config) = 0;
   /// 0: unknown.
   virtual std::uint64_t memory_free_bytes() = 0;
   virtual LocalFacts local_facts() { return {}; }
@@ -43,12 +50,12 @@ ChangePlanner planner_for(const std::string& object, const MemberChange& change)
 class RevisionControl final : private ReconcilerHost {
  public:
   /// Precondition: the environment has a loader, and the node has booted with `stored`.
-  RevisionControl(NodeEnvironment& environment, MemberChanger::Progress progress,
-                  RegistryState stored);
+  RevisionControl(NodeEnvironment& environment, const LostLogs& losses,
+                  MemberChanger::Progress progress, RegistryState stored);
 
   /// Returns false unless the frame is an authentic one of the registry.
   bool on_frame(PrincipalId from, ByteView frame);
-  /// Takes what follows the codes in the extensions of the peer's hello.
+  /// Takes the identity in the extensions of the peer's hello.
   void on_peer_greeted(PrincipalId peer, ByteView claim);
   const std::string* objection(PrincipalId peer) const { return identity_.objection(peer); }
   std::string conflict() const { return identity_.conflict(); }
@@ -76,6 +83,7 @@ class RevisionControl final : private ReconcilerHost {
   void on_stored(const Revision& revision) override;
 
   NodeEnvironment& environment_;
+  const LostLogs& losses_;
   RevisionLoader& loader_ = *environment_.revision_loader();
   IdentityGuard identity_{environment_};
   Reconciler reconciler_;

@@ -25,7 +25,7 @@ Status record_new_directory(const FilePath& directory, const Boot& boot);
 /// It must succeed before the node takes its first statement.
 Status record_contact(const FilePath& directory);
 
-/// Records that the node has no data yet, and knows from its peers that its cluster is not new.
+/// Records that the cluster is not new, so that the node still knows it without its stores.
 Status record_known_cluster(const FilePath& directory);
 /// Whether the directory has joined a history, or knows of one. Its document is the cluster's then.
 bool knows_cluster(const FilePath& directory);

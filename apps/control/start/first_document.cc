@@ -18,7 +18,7 @@ Bytes first_document_question() {
 std::optional<Bytes> answer_first_document(ByteView message, const FilePath& directory) {
   if (text_of(message) != document_question || revision::read_history_ids(directory).empty())
     return std::nullopt;
-  const Result<std::string> kept = (directory / "revision.0").read();
+  const Result<std::string> kept = kept_document(directory).read();
   if (!kept) return std::nullopt;
   return to_bytes(view_of(std::string{document_answer} + *kept));
 }

@@ -19,6 +19,10 @@ std::optional<Bytes> answer_first_document(ByteView message, const FilePath& dir
 /// Nullopt unless the message is an answer.
 std::optional<std::string> first_document_in(ByteView message);
 
+/// What the node last ran before its first revision.
+inline FilePath kept_document(const FilePath& directory) {
+  return directory / "revision.0";
+}
 /// The node starts from this file instead of its own until it has joined a history.
 inline FilePath fetched_document(const FilePath& directory) {
   return directory / "revision.0.fetched";

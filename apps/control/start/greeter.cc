@@ -93,6 +93,7 @@ Bytes Greeter::hello(HelloKind kind, PrincipalId to, std::uint64_t nonce,
   Bytes extensions;
   if (answered != 0) {
     extensions = extensions_;
+    if (!logs_.empty() || has_identity()) Writer{extensions}.bytes(logs_);
     Writer{extensions}.raw(identity_);
   }
   Bytes greeting = encode_greeting({.kind = kind,

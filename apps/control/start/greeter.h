@@ -44,7 +44,8 @@ class Greeter {
 
   /// Every sealed hello carries these bytes.
   void set_extensions(Bytes extensions) { extensions_ = std::move(extensions); }
-  /// These follow them.
+  /// These follow them with their length, and then the identity.
+  void set_logs(Bytes logs) { logs_ = std::move(logs); }
   void set_identity(Bytes identity) { identity_ = std::move(identity); }
   bool has_identity() const { return !identity_.empty(); }
   /// Whether a node that this one does not know has claimed to run a revision. It proves nothing.
@@ -87,6 +88,7 @@ class Greeter {
   Digests objects_;
   std::optional<std::uint64_t> origin_;
   Bytes extensions_;
+  Bytes logs_;
   Bytes identity_;
   mutable bool has_met_later_node_ = false;
   mutable bool has_met_revision_ = false;

@@ -3,6 +3,7 @@
 
 #include "apps/control/code/frozen_marker.h"
 #include "apps/control/repair/divergence_record.h"
+#include "apps/control/repair/log_witness.h"
 #include "apps/control/repair/recovery_steps.h"
 #include "apps/control/revision/erasure.h"
 #include "apps/control/revision/revision_file.h"
@@ -13,7 +14,6 @@
 namespace parley {
 namespace {
 
-constexpr std::string_view kept_document_file = "revision.0";
 constexpr std::string_view kept_log_notice =
     "A revision of another cluster has deleted this log. The node keeps it for `parley objects "
     "salvage` while this file exists.\n";
@@ -57,14 +57,13 @@ Result<revision::SharedRevision> revision_to_start(const std::vector<FilePath>& 
 }
 
 Status keep_document(const FilePath& directory, const std::string& content) {
-  const Result<std::string> kept = (directory / kept_document_file).read();
-  return kept && *kept == content ? Status{}
-                                  : (directory / kept_document_file).replace(view_of(content));
+  const Result<std::string> kept = kept_document(directory).read();
+  return kept && *kept == content ? Status{} : kept_document(directory).replace(view_of(content));
 }
 
 std::optional<std::string> document_in_place_of(const std::optional<ClusterRecord>& of_file,
                                                 const FilePath& directory) {
-  const Result<std::string> kept = (directory / kept_document_file).read();
+  const Result<std::string> kept = kept_document(directory).read();
   // A directory that knows of no history may have been made from a wrong file.
   if (!knows_cluster(directory)) return read_fetched_document(directory);
   const bool fits = of_file && check_directory(directory, *of_file);
@@ -85,7 +84,11 @@ Result<Founding> founding_rule(bool allows_founding, bool is_forced, const Deplo
 }
 
 bool repairs_gaps_in(const Tables& tables, PrincipalId self, const std::string& store) {
+  const auto is_in_store = [&](const InstanceRoute* route) {
+    return route->store.name == store && route->membership->members.contains(self);
+  };
   return !manual_recovery_steps(tables, self) &&
+         std::ranges::none_of(witnessed_instances(tables, self), is_in_store) &&
          std::ranges::all_of(
              recovery::guarded_objects(tables, self), [&](const InstanceRoute* route) {
                const ObjectEntry& object = *tables.deployment.object(route->id);

@@ -60,17 +60,21 @@ void warn_of_node(const std::string& node, const NodeReport& report, Conditions&
 void add_warnings(const ClusterStatus& status, Conditions& out) {
   std::set<std::string> hashes;
   std::set<std::string> versions;
+  std::set<std::string> mixed;
   const NodeReport* latest = nullptr;
   for (const NodeStatus& node : status.nodes) {
     if (!node.answers()) continue;
     hashes.insert(node.report->config_hash);
     versions.insert(node.report->version);
+    mixed.insert(node.report->mixed_builds.begin(), node.report->mixed_builds.end());
     if (latest == nullptr || node.report->revision > latest->revision) latest = &*node.report;
   }
   if (latest != nullptr && !latest->change.empty()) {
     out.push_back({ConditionKind::ChangeUnfinished, "",
                    "Revision " + std::to_string(latest->revision) + ' ' + latest->change + '.'});
   }
+  add_listed(out, ConditionKind::BuildsDiffer, "The nodes run different builds for ",
+             {mixed.begin(), mixed.end()}, ", which may give different results.");
   if (hashes.size() > 1)
     out.push_back({ConditionKind::FilesDiffer, "", "The nodes run different deployment files."});
   if (versions.size() > 1) {

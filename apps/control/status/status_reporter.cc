@@ -124,6 +124,7 @@ dashboard::NodeReport StatusReporter::report() const {
   if (control_.disk() == nullptr) return made;  // The node has not started.
   made.writes_refused_because = control_.disk()->writes_refused_because();
   if (control_.revisions() != nullptr) control_.revisions()->add_to(made);
+  made.mixed_builds = control_.codes().peers().objects_with_other_builds();
   control_.backups().add_to(made);
   for (const auto& [peer, time] : control_.health().probes().round_trips(environment_.now())) {
     made.links.push_back(

@@ -80,6 +80,7 @@ export interface NodeReport {
   refused_for_memory: boolean;
   refuses_clients: boolean;
   unapplied_plugins: string[];
+  mixed_builds: string[];
   instances: InstanceView[];
   plugins: LoadedPlugin[];
   load: LoadSeries;

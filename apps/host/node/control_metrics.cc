@@ -6,6 +6,7 @@
 #include "apps/control/backup/backup_monitor.h"
 #include "apps/control/code/object_codes.h"
 #include "apps/control/repair/divergence_guard.h"
+#include "apps/control/repair/lost_logs.h"
 #include "apps/control/repair/store_checks.h"
 #include "apps/control/revision/revision_control.h"
 #include "apps/control/status/status_reporter.h"
@@ -80,7 +81,7 @@ void add_recovery_metrics(MetricsText& out, const NodeControl& control, const St
   };
   for_each_object("parley_recovering", "1 while the node restores lost data from its peers.",
                   [&](InstanceId instance) {
-                    return kernel.participation(instance) == Participation::Recovering;
+                    return control.losses().participation(instance) == Participation::Recovering;
                   });
   for_each_object(
       "parley_history_conflict", "1 if the node holds committed entries that contradict a peer's.",

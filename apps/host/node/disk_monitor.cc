@@ -32,8 +32,7 @@ std::optional<ManagedDisk::Log> DiskMonitor::log_of(InstanceId instance) const {
   const std::map<InstanceId, LogGrowth>& logs = driver_.statistics().logs;
   const auto found = logs.find(instance);
   if (found == logs.end() || !durable_.contains(instance)) return std::nullopt;
-  const LogGrowth& log = found->second;
-  return Log{log.appended_bytes, log.snapshots, log.snapshot_bytes, log.work};
+  return found->second;
 }
 
 void DiskMonitor::reserve(std::uint64_t bytes) {

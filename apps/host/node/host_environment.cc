@@ -12,7 +12,9 @@ bool HostEnvironment::rejects(PrincipalId peer, InstanceId instance) const {
 
 StorageActivity HostEnvironment::storage() const {
   const auto* const reserve = parts_.stores.reserve();
-  return {.syncs = parts_.driver.statistics().commit_seconds.count(),
+  const std::uint64_t syncs = parts_.driver.statistics().commit_seconds.count();
+  return {.syncs = syncs,
+          .syncs_needed = syncs + (parts_.driver.syncing() ? 2 : 1),
           .is_syncing = parts_.driver.syncing(),
           .is_idle = parts_.driver.idle(),
           .has_failed = parts_.driver.has_failed(),

@@ -343,6 +343,8 @@ void ProgramPorts::submit(const InstanceRoute& instance, const std::string& word
   if (played.syntax == nullptr) {
     return respond(json_failure(501, "the program has no source, so its text syntax is unknown"));
   }
+  if (const std::string* const reason = driver_.node().suspension(instance.id))
+    return respond(json_failure(503, "the program is suspended on this node: " + *reason));
   const Result<EncodedInput> call = played.syntax->parse_input(words);
   if (!call) return respond(json_failure(400, call.error().message));
   driver_.request(played.route->id, call->port, call->arguments, input_time_max,

@@ -26,6 +26,9 @@ class RevisionService final : public RevisionLoader {
   Result<std::shared_ptr<const Tables>> tables_of(const Document& document) override {
     return parts_.source.tables_of(document);
   }
+  std::string try_examples(const Plugin& plugin, const Config& config) override {
+    return parts_.source.try_examples(plugin, config);
+  }
   std::uint64_t memory_free_bytes() override;
   LocalFacts local_facts() override { return parts_.source.local_facts(); }
 

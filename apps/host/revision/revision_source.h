@@ -35,6 +35,8 @@ class RevisionSource {
   virtual std::vector<PastRevision> history() const = 0;
   /// As RevisionLoader::tables_of. Any thread.
   virtual Result<std::shared_ptr<const Tables>> tables_of(const Document& document) const = 0;
+  /// As RevisionLoader::try_examples. Any thread.
+  virtual std::string try_examples(const Plugin& plugin, const Config& config) = 0;
   /// Where the trials of new code get the states of the running objects. It may be empty.
   virtual void take_snapshots_from(std::function<std::optional<Bytes>(InstanceId)> source) = 0;
   /// Looks for changed files in the plugin folders.

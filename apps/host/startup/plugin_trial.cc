@@ -107,11 +107,30 @@ Status PluginTrials::pass(const PluginFile& file, const std::string& build,
   return {};
 }
 
+std::filesystem::path PluginTrials::program() const {
+  return program_.empty() ? own_prefix() / "bin/parley" : program_;
+}
+
+std::string PluginTrials::try_examples(const Plugin& plugin, const Config& config) const {
+  const ChildReport report = run_with_input(
+      {.program = program(),
+       .arguments = {"__trial"},
+       .time_limit = trial_time,
+       .with_errors = true,
+       .memory_limit = trial_memory},
+      revision::encode_fields(revision::TrialRequest{.file = plugin.file,
+                                                     .build = plugin.build,
+                                                     .config = encoded_config(config),
+                                                     .only_digests_examples = true}));
+  const std::string last = last_trial_line(report.output);
+  return last.find_first_not_of("0123456789 ") == std::string::npos ? last : "";
+}
+
 Status PluginTrials::run(const PluginFile& file, revision::TrialRequest request,
                          const std::filesystem::path& data_dir) const {
   const std::string plugin =
       plugin_key(static_cast<parley_kind>(file.facts->kind), file.facts->name);
-  const std::filesystem::path program = program_.empty() ? own_prefix() / "bin/parley" : program_;
+  const std::filesystem::path program = this->program();
   std::error_code ignored;
   if (!std::filesystem::exists(program, ignored)) {
     log_warning("plugins", plugin + " is loaded without a trial, because " + program.string() +

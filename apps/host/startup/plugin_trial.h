@@ -27,14 +27,15 @@ struct TrialRequest {
   Bytes config{};           ///< Empty: the plugin is only loaded.
   Bytes earlier_file{};     ///< The content of the running build; empty if there is none.
   Bytes earlier_config{};
-  PrincipalSet members{};        ///< Of the object that a backend replicates,
-  PrincipalSet clients{};        ///< and its gateways.
-  std::optional<Bytes> state{};  ///< A snapshot of the running object.
+  PrincipalSet members{};              ///< Of the object that a backend replicates,
+  PrincipalSet clients{};              ///< and its gateways.
+  bool only_digests_examples = false;  ///< The verdict is the digest_of_examples.
+  std::optional<Bytes> state{};        ///< A snapshot of the running object.
 };
 
 auto fields_of(MaybeConst<TrialRequest> auto& r) {
   return std::tie(r.file, r.build, r.directory, r.config, r.earlier_file, r.earlier_config,
-                  r.members, r.clients, r.state);
+                  r.members, r.clients, r.only_digests_examples, r.state);
 }
 
 }  // namespace revision
@@ -61,7 +62,11 @@ class PluginTrials {
   /// error names the plugin.
   Status pass(const PluginFile& file, const std::string& build, const Deployment& deployment);
 
+  /// As RevisionLoader::try_examples. Any thread may call it.
+  std::string try_examples(const Plugin& plugin, const Config& config) const;
+
  private:
+  std::filesystem::path program() const;
   Status run(const PluginFile& file, revision::TrialRequest request,
              const std::filesystem::path& data_dir) const;
 

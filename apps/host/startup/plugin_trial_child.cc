@@ -13,8 +13,8 @@
 
 #include "apps/assembly/runners/role_runner.h"
 #include "apps/checkers/trace/config_codec.h"
+#include "apps/control/code/object_code.h"
 #include "apps/host/startup/plugin_trial.h"
-#include "apps/text/numbered.h"
 #include "core/api/agent.h"
 #include "core/api/authenticator.h"
 #include "core/api/backend.h"
@@ -56,16 +56,6 @@ Bytes snapshot_of(const Object& object) {
   return state;
 }
 
-std::vector<Bytes> results_of_examples(Object& object) {
-  constexpr std::size_t any_number = 2;
-  std::vector<Bytes> results;
-  for (const std::string& words : object.examples()) {
-    if (const std::optional<Bytes> method = object.parse_method(numbered(words, any_number)))
-      object.describe(results.emplace_back(object.apply(*method)));
-  }
-  return results;
-}
-
 Bytes snapshot_after_examples(Object& object) {
   results_of_examples(object);
   return snapshot_of(*object.clone());
@@ -78,6 +68,7 @@ std::string try_object(const Trial& trial) {
   announce_stage("creating a state");
   const std::unique_ptr<Object> object = create(trial.build);
   if (object == nullptr) return "it creates no state";
+  if (trial.request.only_digests_examples) return digest_of_examples(*object);
   const Bytes initial = snapshot_of(*object);
   announce_stage("running its examples");
   const Bytes own = snapshot_after_examples(*object);

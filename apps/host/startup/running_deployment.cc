@@ -163,7 +163,7 @@ std::optional<ClusterRecord> RunningDeployment::record_to_start(
         !check_recorded_code(directory, **tables, object))
       return std::nullopt;
   }
-  if (!ProgramCodes::check(directory, **tables,
+  if (!ProgramCodes::check(directory, **tables, first->front(),
                            std::bind_front(&RunningDeployment::tables_of, this)))
     return std::nullopt;
   return cluster_record(**tables, first->front());

@@ -53,6 +53,9 @@ class RunningDeployment final : public revision::RevisionSource {
   std::vector<revision::PastRevision> history() const override;
   Result<std::shared_ptr<const Tables>> tables_of(
       const revision::Document& document) const override;
+  std::string try_examples(const Plugin& plugin, const Config& config) override {
+    return plugins_.trials().try_examples(plugin, config);
+  }
   void take_snapshots_from(PluginTrials::SnapshotSource source) override {
     plugins_.trials().take_snapshots_from(std::move(source));
   }

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lab/apply/change_operator.h"
 
+#include "apps/control/repair/lost_logs.h"
 #include "apps/control/revision/revision_control.h"
-#include "core/kernel/recovery/guard.h"
 
 namespace parley::changes {
 
@@ -146,8 +146,7 @@ void ChangeOperator::renew_damaged() {
   std::vector<std::string> names;
   for (const revision::InstanceRecord& each : run_.latest.instances) {
     const auto has_lost = [&](PrincipalId node) {
-      const RecoveryGuard* const guard = run_.world.kernel(node)->recovery_guard();
-      return guard != nullptr && guard->has_lost(each.id);
+      return std::ranges::count(run_.nodes.control(node).losses().objects_to_renew(), each.id) > 0;
     };
     if (std::ranges::any_of(run_.nodes.running(), has_lost)) names.push_back(each.name);
   }
@@ -183,7 +182,7 @@ std::string ChangeOperator::problem_of(PrincipalId node) const {
     if (!route.hosts.contains(node)) continue;
     if (const std::string* why = kernel.suspension(route.id))
       return "has suspended " + route.name + ": " + *why;
-    if (kernel.participation(route.id) != Participation::Voting)
+    if (run_.nodes.participation(node, route.id) != Participation::Voting)
       return "does not vote in " + route.name;
   }
   return {};

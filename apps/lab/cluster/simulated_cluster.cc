@@ -227,6 +227,11 @@ std::vector<PrincipalId> SimulatedCluster::running() const {
   return nodes;
 }
 
+Participation SimulatedCluster::participation(PrincipalId node, InstanceId instance) const {
+  return slots_[node.value].process == nullptr ? world_.kernel(node)->participation(instance)
+                                               : control(node).health().participation(instance);
+}
+
 NodeControl& SimulatedCluster::control(PrincipalId node) const {
   return slots_[node.value].process->control();
 }

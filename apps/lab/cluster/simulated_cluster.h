@@ -107,6 +107,8 @@ class SimulatedCluster final : private WorldObserver {
   std::vector<PrincipalId> running() const;
   /// Precondition: the node runs, and is whole.
   NodeControl& control(PrincipalId node) const;
+  /// Precondition: the node runs. Its control may keep it from voting, unknown to its kernel.
+  Participation participation(PrincipalId node, InstanceId instance) const;
   Endpoint& endpoint(PrincipalId node) const { return *slots_[node.value].endpoint; }
   /// Those that the node runs, or ran last. They do not change.
   const Tables& tables_of(PrincipalId node) const { return *slots_[node.value].version.tables; }

@@ -4,6 +4,7 @@
 #include "apps/assembly/program_upgrade.h"
 #include "apps/assembly/reload_rules.h"
 #include "apps/control/backup/backup_monitor.h"
+#include "apps/control/code/object_code.h"
 #include "apps/control/start/node_start.h"
 
 namespace parley {
@@ -100,6 +101,7 @@ StorageActivity SimulatedProcess::storage() const {
   const Disk& store = cluster_.world().disk(node_);
   const bool is_syncing = store.synced() != store.appended();
   return {.syncs = store.synced(),
+          .syncs_needed = store.appended(),
           .is_syncing = is_syncing,
           .is_idle = !is_syncing,
           .has_failed = has_failed_};
@@ -113,6 +115,12 @@ Result<Recovered> SimulatedProcess::read_log(InstanceId instance) {
 
 void SimulatedProcess::write_log(std::vector<StoreChange> changes) {
   cluster_.world().disk(node_).append(std::move(changes));
+}
+
+std::string SimulatedProcess::try_examples(const Plugin& plugin, const Config& config) {
+  if (cluster_.machine(node_).trusts_versions) return {};
+  return digest_of_examples(
+      *static_cast<const ObjectFactory*>(plugin.factory.get())->create(config));
 }
 
 revision::LocalFacts SimulatedProcess::local_facts() {

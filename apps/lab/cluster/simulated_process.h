@@ -65,6 +65,7 @@ class SimulatedProcess final : private NodeEnvironment,
   Result<std::shared_ptr<const Tables>> tables_of(const revision::Document& document) override {
     return installation_.tables_of(document);
   }
+  std::string try_examples(const Plugin& plugin, const Config& config) override;
   std::uint64_t memory_free_bytes() override { return 0; }
   revision::LocalFacts local_facts() override;
 

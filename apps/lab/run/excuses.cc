@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lab/run/excuses.h"
 
+#include "apps/control/repair/history_monitor.h"
 #include "apps/service/comparison/state_comparison.h"
 #include "core/kernel/recovery/guard.h"
+#include "core/kernel/recovery/object_history.h"
 
 namespace parley {
 namespace {
@@ -12,14 +14,19 @@ bool votes_unnoticed(const RunContext& run, PrincipalId node, const DiskLoss& lo
                      const InstanceRoute& object) {
   const bool is_visible =
       loss.found == DataLoss::Unbounded ||
-      (loss.found == DataLoss::LastAppend && object.on_data_loss != OnDataLoss::Refuse);
-  if (is_visible || loss.redundancy != Redundancy::Exceeded || !run.votes(node, object.id))
+      (loss.found == DataLoss::LastAppend && object.on_data_loss == OnDataLoss::Recover);
+  if (is_visible || loss.redundancy != Redundancy::Exceeded ||
+      run.world.machine(node, object.id) == nullptr)
     return false;
   const Node& kernel = *run.world.kernel(node);
+  const histories::ObjectHistory* const history = history_on(kernel, object.id);
+  if (!run.votes(node, object.id) && (history == nullptr || !history->has_founded())) return false;
   if (kernel.recovery_guard() != nullptr && kernel.recovery_guard()->loss()) return false;
   const PrincipalSet members = kernel.membership(object.id)->members;
   return members.contains(node) && (members - loss.witnesses).size() >= majority(members.size()) &&
-         (members & loss.witnesses & loss.in_reach).empty();
+         ((members | run.current->deployment.object(object.id)->clients) & loss.witnesses &
+          loss.in_reach)
+             .empty();
 }
 
 /// Whether a node with a sound disk has dropped a torn append, and still waits for its peers.

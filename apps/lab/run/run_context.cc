@@ -28,7 +28,7 @@ bool RunContext::is_handing_over() const {
 bool RunContext::votes(PrincipalId node, InstanceId object) const {
   const Node* const kernel = world.kernel(node);
   return kernel != nullptr && kernel->machine(object) != nullptr &&
-         kernel->participation(object) == Participation::Voting;
+         nodes.participation(node, object) == Participation::Voting;
 }
 
 ReplicaStatus RunContext::status(PrincipalId node, InstanceId object) const {

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "apps/control/repair/recovery_steps.h"
+#include "apps/control/repair/witness_record.h"
 #include "core/api/refinement.h"
 #include "core/kernel/log_entry.h"
 #include "core/kernel/recovery/guard.h"
@@ -115,7 +116,7 @@ bool StorageFaults::damage(FaultClass fault, PrincipalId node, Prng& prng) {
   replace(node, after(fault, node, prng));
   DiskLoss& loss = losses_.at(node);
   if (loss.found != DataLoss::Unbounded &&
-      loss.witnesses.members() != peers_of(tables_of(node), node))
+      !std::ranges::includes(loss.witnesses.members(), peers_of(tables_of(node), node)))
     loss.redundancy = Redundancy::Exceeded;
   return true;
 }
@@ -132,7 +133,7 @@ void StorageFaults::replace(PrincipalId node, Disk disk) {
                   "fault: its store keeps " + std::to_string(disk.synced()) + " of " +
                       std::to_string(world_.disk(node).synced()) +
                       (disk.loss() == DataLoss::None ? " batches" : " batches, and shows damage"));
-  on_loss(node, disk.loss(), witnesses_of(node, disk));
+  on_loss(node, disk.loss(), witnesses_of(node, disk) | knowing_gateways(node, disk));
   world_.disk(node) = std::move(disk);
 }
 
@@ -255,6 +256,20 @@ PrincipalSet StorageFaults::witnesses_of(PrincipalId node, const Disk& older) co
   return witnesses;
 }
 
+/// Those whose disks show that a log of this Byzantine replica has been longer.
+PrincipalSet StorageFaults::knowing_gateways(PrincipalId node, const Disk& older) const {
+  PrincipalSet gateways;
+  for (const ObjectEntry& object : tables_of(node).deployment.objects) {
+    for (const PrincipalId gateway : object.clients.members()) {
+      const WitnessRecord record = WitnessRecord::read(cluster_.machine(gateway).directory());
+      const LogMark* const mark = record.mark_of(object.instance, node);
+      if (mark != nullptr && mark->records > last_of(older.recover()[object.instance]).value)
+        gateways.insert(gateway);
+    }
+  }
+  return gateways;
+}
+
 void StorageFaults::on_notes(const std::vector<NodeOutput::Noted>& notes) {
   if (!members_change_) return;
   for (const NodeOutput::Noted& noted : notes) {
@@ -270,7 +285,7 @@ bool StorageFaults::votes(PrincipalId node) const {
   return kernel != nullptr &&
          std::all_of(tables_of(node).instances.begin(), tables_of(node).instances.end(),
                      [&](const auto& route) {
-                       return kernel->participation(route.id) == Participation::Voting;
+                       return cluster_.participation(node, route.id) == Participation::Voting;
                      });
 }
 

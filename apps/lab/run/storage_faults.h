@@ -85,6 +85,7 @@ class StorageFaults {
   void put_records_back();
   bool exceeds_byzantine_bound(PrincipalId node) const;
   PrincipalSet witnesses_of(PrincipalId node, const Disk& older) const;
+  PrincipalSet knowing_gateways(PrincipalId node, const Disk& older) const;
   bool votes(PrincipalId node) const;
   bool is_checked(PrincipalId node) const;
 

@@ -5,6 +5,7 @@
 
 #include "apps/lab/world/workload.h"
 #include "apps/service/data_commands.h"
+#include "apps/text/numbered.h"
 #include "core/objects/session_object.h"
 
 namespace parley {
@@ -29,15 +30,6 @@ constexpr std::uint64_t judge_memory_max = std::uint64_t{1} << 28;
 const Object& inner_of(const Object& replicated) {
   const auto* remembering = dynamic_cast<const SessionObject*>(&replicated);
   return remembering == nullptr ? replicated : remembering->inner();
-}
-
-std::string with_number(std::string words, std::uint64_t number) {
-  constexpr std::string_view mark = "{n}";
-  const std::string digits = std::to_string(number);
-  for (std::size_t at = words.find(mark); at != std::string::npos; at = words.find(mark)) {
-    words.replace(at, mark.size(), digits);
-  }
-  return words;
 }
 
 std::string in_words(const history::Operation& operation) {
@@ -154,7 +146,7 @@ bool Processes::send(std::uint32_t index, Call call) {
 /// Effect: process.asked says what is asked.
 Call Processes::next_call(Process& process) {
   const std::string words =
-      with_number(process.methods[prng_.below(process.methods.size())], ++methods_made_);
+      numbered(process.methods[prng_.below(process.methods.size())], ++methods_made_);
   Call call;
   call.method = *process.initial->parse_method(words);
   call.timeout = tick_ * prng_.between(timeout_ticks_min, timeout_ticks_max);

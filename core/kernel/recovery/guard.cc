@@ -108,7 +108,10 @@ void RecoveryGuard::begin_start(std::uint64_t token, Effects& effects) {
     at_start_ = record_counts();
   freeze_counts();
   if (found_ != DataLoss::None) lose_data(found_ == DataLoss::LastAppend);
-  if (own_.refused && tables_->deployment.isolates_loss) lose_data(false);
+  if (own_.refused && (tables_->deployment.isolates_loss ||
+                       (histories_ && !histories_->has_earlier_rules() &&
+                        recovery::first_unrecoverable(*tables_, self_) == nullptr)))
+    lose_data(false);
   if (own_.refused) {
     loss_ = Loss{};
     return effects.push_back(Note{&kernel_notes::refused});
@@ -180,7 +183,7 @@ void RecoveryGuard::advance_histories(Effects& effects) {
     if (loss_ && (!recovers || own_.recoveries.contains(id))) continue;
     // After an upgrade, peers count every initial member, also one that had written nothing. That
     // is reason to recover this object, and for the others to wait until all members confirm.
-    if (recovers && (loss_ || recovery::first_unrecoverable(*tables_, self_) != nullptr)) {
+    if (recovers && (loss_ || recovery::first_unrecoverable(*tables_, self_, true) != nullptr)) {
       own_.recoveries[id] = {own_.lineage.current().token + ++episodes_, false};
       own_changed_ = own_.torn = true;
       instruct_backends(effects);

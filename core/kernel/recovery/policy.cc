@@ -4,15 +4,11 @@
 #include <algorithm>
 
 #include "core/api/configuration.h"
+#include "core/kernel/recovery/history_exchange.h"
 #include "core/kernel/wires.h"
 
 namespace parley::recovery {
 namespace {
-
-bool is_durable(const Tables& tables, const InstanceRoute& route) {
-  const StoreFactory* store = tables.catalogue->store(route.store.name);
-  return store != nullptr && store->durable();
-}
 
 /// Whether the node is a learner or standby of an object whose members are fixed.
 bool never_votes(const Tables& tables, const InstanceRoute& route, PrincipalId self) {
@@ -24,6 +20,11 @@ bool never_votes(const Tables& tables, const InstanceRoute& route, PrincipalId s
 }
 
 }  // namespace
+
+bool is_durable(const Tables& tables, const InstanceRoute& route) {
+  const StoreFactory* store = tables.catalogue->store(route.store.name);
+  return store != nullptr && store->durable();
+}
 
 OnDataLoss on_data_loss(const Tables& tables, const InstanceRoute& route, PrincipalId self) {
   if (tables.deployment.object(route.id) == nullptr) {
@@ -37,15 +38,20 @@ OnDataLoss on_data_loss(const Tables& tables, const InstanceRoute& route, Princi
   return route.on_data_loss;
 }
 
-const InstanceRoute* first_unrecoverable(const Tables& tables, PrincipalId self) {
+const InstanceRoute* first_unrecoverable(const Tables& tables, PrincipalId self,
+                                         bool with_programs) {
   const auto hosted = [&](const InstanceRoute& route) { return route.hosts.contains(self); };
   const bool has_durable =
       std::any_of(tables.instances.begin(), tables.instances.end(),
                   [&](const auto& route) { return hosted(route) && is_durable(tables, route); });
   for (const InstanceRoute& route : tables.instances) {
     if (!hosted(route) || is_durable(tables, route) != has_durable) continue;
-    const bool is_object = tables.deployment.object(route.id) != nullptr;
-    if (is_object && has_durable && tables.deployment.isolates_loss) continue;
+    // The node's control suspends a program. Traces of 0.3.0 were recorded without that.
+    const bool is_isolated =
+        tables.deployment.object(route.id) != nullptr
+            ? tables.deployment.isolates_loss
+            : !with_programs && tables.make_history_check == histories::make_history_exchange;
+    if (has_durable && is_isolated) continue;
     if (on_data_loss(tables, route, self) == OnDataLoss::Refuse) return &route;
   }
   return nullptr;

@@ -9,11 +9,15 @@
 
 namespace parley::recovery {
 
+bool is_durable(const Tables& tables, const InstanceRoute& route);
+
 /// What this node does about the instance when its stores lose data.
 OnDataLoss on_data_loss(const Tables& tables, const InstanceRoute& route, PrincipalId self);
 
 /// The first instance for which the node has to stop when it loses data; null if there is none.
-const InstanceRoute* first_unrecoverable(const Tables& tables, PrincipalId self);
+/// `with_programs` also counts those that stop alone.
+const InstanceRoute* first_unrecoverable(const Tables& tables, PrincipalId self,
+                                         bool with_programs = false);
 
 /// The objects whose logs peers keep track of: those in durable stores. A node without any
 /// durable store loses everything at each restart, so its objects are covered only if all of its

@@ -1,0 +1,94 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Takes logs from real nodes that the recovery guard does not cover (docs/operating/recovery.md).
+
+Usage: losses.py BUILD [ARGUMENTS OF UNITTEST]
+"""
+
+import shutil
+from pathlib import Path
+
+from hosts import run_tests, table
+from programs import CounterTest
+from servers import ask, wait_until
+
+LOST = "this replica has lost its data"
+SUSPENDED = "program counter: suspended on this node"
+
+
+class LossTest(CounterTest):
+    def data(self, index: int) -> Path:
+        return self.hosts.home(index) / f"data/r{index}"
+
+    def await_log(self, index: int, text: str, count: int = 1) -> None:
+        wait_until(f"r{index} logs {text}", lambda: self.hosts.log(index).count(text) >= count, 60)
+
+    def await_marks(self, witness: int, changes: int) -> None:
+        file = self.data(witness) / "logs.seen"
+        contents: set[bytes] = set()
+
+        def has_changed() -> bool:
+            contents.add(file.read_bytes())
+            return len(contents) > changes
+
+        wait_until("the witness has stored later marks", has_changed, 60)
+
+    def test_one_byzantine_replica_is_renewed_and_three_stop_the_store(self) -> None:
+        hosts = self.hosts
+        hosts.members, hosts.gateways, hosts.backend = [0, 1, 2, 3], [4], "'pbft'"
+        hosts.begin()
+        self.await_marks(4, 3)
+        hosts.restart(1, wipes=True)
+        self.await_log(1, "revision 1 is applied")
+        self.await_marks(4, 3)
+
+        unmounted = [0, 2, 3]
+        for index in [*unmounted, 4]:
+            hosts.kill(index)
+        for index in unmounted:
+            self.data(index).rename(hosts.home(index) / "volume")
+        hosts.start(*unmounted, 4)
+        for index in unmounted:
+            self.await_log(index, LOST)
+        self.await_log(4, "cannot be renewed yet")
+        for index in unmounted[:2]:
+            hosts.kill(index)
+            shutil.rmtree(self.data(index))
+            (hosts.home(index) / "volume").rename(self.data(index))
+            hosts.start(index)
+        hosts.expect(4, "GET first", "1")
+
+    def test_a_program_stops_after_a_loss_and_its_node_serves(self) -> None:
+        hosts = self.hosts
+        self.write_counter(1)
+        hosts.begin()
+        self.push(1)
+        hosts.restart(0, wipes=True)
+        self.await_log(0, SUSPENDED)
+        hosts.expect(0, "GET first", "1")
+        hosts.restart(0)
+        self.await_log(0, SUSPENDED, 2)
+        refusal = hosts.parley(0, "submit", "--node", "r0", "-p", "counter", "push()", status=69)
+        self.assertIn("--delete counter", refusal)
+        hosts.apply(1, "--delete", "counter")
+        self.push(1)
+
+    def test_an_object_in_memory_recovers_beside_a_durable_one(self) -> None:
+        hosts = self.hosts
+        hosts.tables, hosts.served = table("meter", "'meter'", store="memory"), ["meter"]
+        hosts.install_meter(hosts.members)
+        hosts.begin()
+        hosts.expect(0, "PARLEY.CALL meter read", "total 0.")
+        self.assertEqual(ask(hosts.ports[0], "PARLEY.CALL meter tick"), "total 1.")
+        hosts.apply(0)  # It takes several round trips, so the nodes have exchanged their marks.
+        hosts.restart(1)
+        self.await_log(1, "so this one rejoins")
+        hosts.expect(1, "PARLEY.CALL meter read", "total 1.")
+        hosts.restart(1, 2)
+        self.await_log(1, LOST, 2)
+        self.await_log(2, LOST)
+        hosts.restart(0)
+        hosts.expect(2, "PARLEY.CALL meter read", "total 0.")
+
+
+if __name__ == "__main__":
+    run_tests()
