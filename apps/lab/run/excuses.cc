@@ -23,10 +23,14 @@ bool votes_unnoticed(const RunContext& run, PrincipalId node, const DiskLoss& lo
   if (!run.votes(node, object.id) && (history == nullptr || !history->has_founded())) return false;
   if (kernel.recovery_guard() != nullptr && kernel.recovery_guard()->loss()) return false;
   const PrincipalSet members = kernel.membership(object.id)->members;
+  const ObjectEntry& entry = *run.current->deployment.object(object.id);
+  const auto forgetful =
+      std::ranges::count_if((members & run.storage.ever_damaged()).members(),
+                            [&](PrincipalId each) { return run.votes(each, object.id); });
+  if (entry.is_byzantine() && std::cmp_less_equal(forgetful, faulty_max(members.size())))
+    return false;
   return members.contains(node) && (members - loss.witnesses).size() >= majority(members.size()) &&
-         ((members | run.current->deployment.object(object.id)->clients) & loss.witnesses &
-          loss.in_reach)
-             .empty();
+         ((members | entry.clients) & loss.witnesses & loss.in_reach).empty();
 }
 
 /// Whether a node with a sound disk has dropped a torn append, and still waits for its peers.

@@ -63,6 +63,7 @@ class StorageFaults {
 
   /// The nodes that have not been repaired yet.
   PrincipalSet damaged() const;
+  const PrincipalSet& ever_damaged() const { return ever_damaged_; }
   std::map<PrincipalId, DiskLoss>& losses() { return losses_; }
   void on_notes(const std::vector<NodeOutput::Noted>& notes);
   /// Notices nodes that have recovered. To be called from an alarm.
