@@ -7,7 +7,7 @@ Usage: losses.py BUILD [ARGUMENTS OF UNITTEST]
 import shutil
 from pathlib import Path
 
-from hosts import run_tests, table
+from hosts import ROOT, run_tests, table
 from programs import CounterTest
 from servers import ask, wait_until
 
@@ -71,6 +71,18 @@ class LossTest(CounterTest):
         self.assertIn("--delete counter", refusal)
         hosts.apply(1, "--delete", "counter")
         self.push(1)
+
+    def test_a_recorded_directory_of_format_14_remembers_which_log_is_lost(self) -> None:
+        hosts = self.hosts
+        shutil.unpack_archive(ROOT / "tests/fixtures/format_14/counter.tar.xz", hosts.folder)
+        self.write_counter(1)
+        hosts.start(*hosts.members)
+        self.push(3)
+        self.await_log(2, SUSPENDED)
+        hosts.kill(0)
+        (self.data(0) / "logs.seen").write_text("Damage to this file alone is no loss.")
+        hosts.start(0)
+        self.push(4)
 
     def test_an_object_in_memory_recovers_beside_a_durable_one(self) -> None:
         hosts = self.hosts
