@@ -150,19 +150,22 @@ class Scanner {
 
   /// Whether all sectors of the frame after the intact ones, and its end marker, reached the disk.
   static bool was_written_whole(FileReader& file, const FileState& state) {
-    const auto frame = decode_frame_head(file.read({state.end, frame_head_size}));
-    if (!frame || frame->number != state.next_frame || frame->check != check_of(*frame, state.head))
-      return false;
-    const std::uint64_t end = state.end + frame_head_size + frame->size;
-    if (Reader{file.read({end, end_marker_size})}.u64() !=
-        end_marker(state.head.salt, frame->number + 1))
-      return false;
-    for (std::uint64_t at = state.end + frame_head_size; at < end;) {
-      const std::uint64_t next = std::min(end, at - at % disk::sector_size + disk::sector_size);
-      if (disk::may_be_torn(file.read({at, next - at}), at)) return false;
-      at = next;
+    // The first sector held the previous end marker, unless that had not reached the disk either.
+    const std::uint8_t first = Reader{file.read({state.end, 1})}.u8();
+    Bytes earlier;
+    Writer{earlier}.u64(end_marker(state.head.salt, state.next_frame));
+    if (first == 0 || first == earlier.front()) return false;
+    std::uint64_t end = state.end;
+    for (std::uint64_t at = state.end;;) {
+      const ByteView sector = file.read({at, disk::sector_size - at % disk::sector_size});
+      const std::size_t last = text_of(sector).find_last_not_of('\0');
+      if (last != std::string_view::npos) end = at + last + 1;
+      if (sector.empty() || disk::may_be_torn(sector, at)) break;
+      at += sector.size();
     }
-    return true;
+    return end >= state.end + frame_head_size &&
+           Reader{file.read({end - end_marker_size, end_marker_size})}.u64() ==
+               end_marker(state.head.salt, state.next_frame + 1);
   }
 
   /// The highest frame that a frame after the intact ones reports as synced.

@@ -104,7 +104,7 @@ TEST_F(JournalTest, DamageAmongWhatWasNeverSyncedIsCut) {
   ASSERT_GT(size, synced_size_);
   for (std::uint64_t offset = synced_size_; offset < size; offset += 433) {
     const fs::path copy = image();
-    flip_byte(only_file(copy), offset);
+    overwrite(only_file(copy), offset, std::string(1'024 - offset % 512, '\0'));
     const std::size_t kept = intact_prefix(copy);
     EXPECT_GE(kept, 5u);
     EXPECT_LT(kept, 15u);
@@ -134,7 +134,7 @@ TEST_F(JournalTest, WhatAClientWroteIsNoFrame) {
   append(*store, instance, {Append{SharedBytes{forged}}});
   store.reset();
   // The append that carries it is torn, and it says that more was synced.
-  flip_byte(only_file(directory_), synced_size_ + 5);
+  overwrite(only_file(directory_), synced_size_, std::string(end_marker_size, '\0'));
   EXPECT_EQ(intact_prefix(directory_), 1u);
 }
 
@@ -156,7 +156,7 @@ TEST_F(JournalTest, ATornEndFullOfWhatLooksLikeFramesIsReadOnce) {
   const std::vector<StoreChange> batch(records_count, {instance, {Append{SharedBytes{forged}}}});
   ASSERT_TRUE(store->append(batch).ok());
   store.reset();
-  flip_byte(only_file(directory_), synced_size_ + 5);
+  overwrite(only_file(directory_), synced_size_, std::string(end_marker_size, '\0'));
   EXPECT_EQ(intact_prefix(directory_), 1u);
 }
 

@@ -90,7 +90,7 @@ TEST_F(RocksDbTest, DamageAmongWhatWasNeverSyncedIsCut) {
   ASSERT_GT(size, synced_size_);
   for (std::uint64_t offset = synced_size_; offset < size; offset += 433) {
     const fs::path copy = image();
-    flip_byte(log_of(copy), offset);
+    overwrite(log_of(copy), offset, std::string(1'024 - offset % 512, '\0'));
     const std::size_t kept = intact_prefix(copy);
     EXPECT_GE(kept, 5u);
     EXPECT_LT(kept, 15u);
