@@ -44,6 +44,9 @@ class LossTest(CounterTest):
         unmounted = [0, 2, 3]
         for index in [*unmounted, 4]:
             hosts.kill(index)
+        hosts.parley(0, "objects export", "kv", "kv.state", status=74)
+        hosts.parley(0, "objects salvage", "kv", "data/r0", "kv.state")
+        self.assertIn(b"first", (hosts.home(0) / "kv.state").read_bytes())
         for index in unmounted:
             self.data(index).rename(hosts.home(index) / "volume")
         hosts.start(*unmounted, 4)

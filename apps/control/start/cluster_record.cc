@@ -116,13 +116,6 @@ std::string joined(const Deployment& deployment, const std::vector<PrincipalId>&
   return names;
 }
 
-/// A source may move to another folder, or be compiled, without changing what its log means.
-std::string backend_identity(const ObjectEntry& object) {
-  if (!object.program_digest.empty()) return "program " + object.program_digest;
-  const std::string& name = object.backend.name;
-  return name.ends_with(".mommie") ? file_stem(name) : name;
-}
-
 /// Whether the first list is the second, or begins with it.
 bool continues(const std::string& names, const std::string& earlier) {
   return (names + ' ').starts_with(earlier + ' ');
@@ -341,6 +334,13 @@ Result<ClusterRecord> accepted_record(const FilePath& directory, const ClusterRe
 }
 
 }  // namespace
+
+/// A source may move to another folder, or be compiled, without changing what its log means.
+std::string backend_identity(const ObjectEntry& object) {
+  if (!object.program_digest.empty()) return "program " + object.program_digest;
+  const std::string& name = object.backend.name;
+  return name.ends_with(".mommie") ? file_stem(name) : name;
+}
 
 ClusterRecord cluster_record(const Tables& tables, PrincipalId self,
                              std::set<std::string> fingerprints) {

@@ -57,6 +57,9 @@ struct ClusterRecord {
   friend bool operator==(const ClusterRecord&, const ClusterRecord&) = default;
 };
 
+/// As ClusterRecord::Written::backend.
+std::string backend_identity(const ObjectEntry& object);
+
 /// What the record of this node must say under `tables`, but for its stores.
 ClusterRecord cluster_record(const Tables& tables, PrincipalId self,
                              std::set<std::string> fingerprints);

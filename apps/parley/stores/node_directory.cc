@@ -57,6 +57,10 @@ Result<NodeDirectory> NodeDirectory::open(const std::filesystem::path& path) {
 }
 
 Status check_object_is_stored(const Deployment& deployment, const ObjectEntry& object) {
+  // Empty Byzantine replicas would outvote a few that have the data.
+  const std::size_t members = object.membership.members.size();
+  const std::size_t needed = object.is_byzantine() ? members - faulty_max(members) : 1;
+  std::size_t found = 0;
   for (const PrincipalId node :
        (object.hosts() - object.clients - deployment.removed()).members()) {
     const auto directory =
@@ -67,12 +71,16 @@ Status check_object_is_stored(const Deployment& deployment, const ObjectEntry& o
     const std::string& store =
         record ? record->objects.at(object.storage_name()).store : object.store.name;
     std::error_code missing;
-    if (!std::filesystem::is_empty(directory / store, missing) && !missing) return {};
+    if (!std::filesystem::is_empty(directory / store, missing) && !missing && ++found == needed)
+      return {};
   }
   return Error{
       ErrorCode::Io,
       "object " + object.name + ": no node is running, and " + deployment.data_dir +
-          " holds no data of it; check [deployment] data_dir and that its volume is mounted"};
+          (found > 0
+               ? " holds too few of its replicas; start the nodes, or see `parley objects salvage`"
+               : " holds no data of it; check [deployment] data_dir and that its volume is "
+                 "mounted")};
 }
 
 NodeDirectory::NodeDirectory(NodeDirectory&& other) noexcept

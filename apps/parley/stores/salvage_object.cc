@@ -43,7 +43,6 @@ struct StoreCopy {
   std::unique_ptr<Store> store;
 };
 
-/// A backend that streams its recovery is expected to keep a LogReplica, which salvage_log checks.
 Status check_backend(const Tables& tables, const StoredCopy& copy, bool has_registers,
                      bool committed_only) {
   const ObjectEntry& object = copy.object;
@@ -55,7 +54,7 @@ Status check_backend(const Tables& tables, const StoredCopy& copy, bool has_regi
         "object " + object.name + ": salvage is not supported by backend " + backend + ": " + why};
   };
   if (sessions == nullptr ||
-      (!has_registers && !tables.instance(object.instance)->streams_recovery))
+      (!has_registers && !Capabilities{tables, object}.declares(PARLEY_GUARANTEE_LOG)))
     return refusal("only the backend itself can read its records");
   if (!has_registers) return {};
   if (!SessionPartitions{*sessions}.can_merge())
@@ -76,7 +75,7 @@ Status check_record(const NodeDirectory& directory, const ObjectEntry& object,
   }
   const ClusterRecord::Written& found = written->second;
   if (found.instance == instance.value && found.type == object.object.name &&
-      found.backend == object.backend.name && found.store == object.store.name) {
+      found.backend == backend_identity(object) && found.store == object.store.name) {
     return {};
   }
   return Error{
@@ -134,6 +133,37 @@ void print_limits(std::FILE* to, const StoreReport& report) {
       "    or behind. If several directories survive, salvage each and compare them.\n");
 }
 
+/// The path may also be that of a store, or of one that was set aside.
+std::string node_directory_of(const fs::path& path) {
+  std::error_code ignored;
+  const fs::path full = fs::absolute(path, ignored);
+  for (const char* above : {".", "..", "../.."}) {
+    if (fs::exists(full / above / "cluster.toml", ignored)) return full / above;
+  }
+  return full;
+}
+
+Result<PrincipalId> owner_of_directory(const fs::path& path, const Tables& tables,
+                                       const ObjectEntry& object) {
+  const std::optional<ClusterRecord> record =
+      read_intact_record(local_file(node_directory_of(path)));
+  for (const PrincipalId member : object.membership.order) {
+    if (record && tables.deployment.principals[member.value].name == record->node) return member;
+  }
+  return Error{ErrorCode::Configuration, path.string() +
+                                             ": expected the directory of a member of " +
+                                             object.name + ", with its cluster.toml"};
+}
+
+/// A node that has found damage runs on with a new store.
+std::string stores_set_aside(const fs::path& node) {
+  std::string text;
+  for (const FilePath& store : local_file(node / "damaged").readable_entries())
+    text += "\nThe node has set a damaged store aside, which may hold more. Salvage " +
+            store.string() + " too.";
+  return text;
+}
+
 Result<SalvagedState> salvage_state(const SalvageRequest& request, const Tables& tables,
                                     const StoredCopy& source, StoreReport& report) {
   const ObjectEntry& object = source.object;
@@ -171,8 +201,11 @@ Result<SalvagedState> salvage_state(const SalvageRequest& request, const Tables&
   StoreCopy copy;
   if (Status opened = open_copy(factory, object.store.config, store, request.file, copy); !opened)
     return opened.error();
+  // A backend that streams its recovery is expected to keep a LogReplica, which salvage_log checks.
+  const bool is_streamed =
+      source.is_former || (!has_registers && tables.instance(instance)->streams_recovery);
   Result<Recovered> stored =
-      has_registers ? copy.store->recover(instance) : copy.store->recover_as_stream(instance);
+      is_streamed ? copy.store->recover_as_stream(instance) : copy.store->recover(instance);
   if (!stored) return stored.error();
   report = *inspected;
   Recovered log = unwrap(std::exchange(*stored, {}), instance, PrincipalId{0},
@@ -185,18 +218,11 @@ Result<SalvagedState> salvage_state(const SalvageRequest& request, const Tables&
     return Error{ErrorCode::BadSource, store.string() + ": no data of " + object.name + " is left"};
   }
   const Object& initial = *source.initial;
-  return has_registers ? salvage_registers(log, initial, *registers)
-                       : salvage_log(log, initial, request.committed_only);
-}
-
-/// The path may also be that of a store, or of one that was set aside.
-std::string node_directory_of(const fs::path& path) {
-  std::error_code ignored;
-  const fs::path full = fs::absolute(path, ignored);
-  for (const char* above : {".", "..", "../.."}) {
-    if (fs::exists(full / above / "cluster.toml", ignored)) return full / above;
-  }
-  return full;
+  if (has_registers) return salvage_registers(log, initial, *registers);
+  if (is_streamed) return salvage_log(log, initial, request.committed_only);
+  const Result<PrincipalId> owner = owner_of_directory(request.directory, tables, object);
+  if (!owner) return owner.error();
+  return salvage_by_backend(log, *tables.instance(instance), *owner);
 }
 
 /// Around a handover, the instance with the object's name may not hold its latest state.
@@ -242,6 +268,7 @@ int salvage_object(const SalvageRequest& request) {
   if (!salvaged) {
     Error error = salvaged.error();
     if (!report.detail.empty()) error.message += "\n" + report.detail;
+    error.message += stores_set_aside(request.directory);
     return fail(error);
   }
   if (const Status whole = check_handover(deployment, *copy, *salvaged); !whole)
@@ -260,6 +287,8 @@ int salvage_object(const SalvageRequest& request) {
              request.directory.string(), quantity(parts.size(), "byte"));
   for (const std::string& note : salvaged->notes) fmt::print(to, "{}\n", note);
   print_limits(to, report);
+  if (const std::string others = stores_set_aside(request.directory); !others.empty())
+    fmt::print(to, "{}\n", others);
   return exit_code::ok;
 }
 

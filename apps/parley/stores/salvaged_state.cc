@@ -3,8 +3,12 @@
 
 #include <fmt/core.h>
 
+#include "apps/service/object_status.h"
 #include "apps/service/partitions/session_partitions.h"
 #include "apps/text/quantity.h"
+#include "core/api/replica_status.h"
+#include "core/kernel/tables.h"
+#include "core/objects/engine.h"
 #include "core/objects/session_object.h"
 #include "plugins/kit/backend/log_replica.h"
 
@@ -104,6 +108,26 @@ Result<SalvagedState> salvage_log(const Recovered& log, const Object& initial,
                            ", which are not known to be committed. They may have been "
                            "acknowledged, or never committed; --committed-only leaves them out.");
   return salvaged;
+}
+
+Result<SalvagedState> salvage_by_backend(const Recovered& log, const InstanceRoute& route,
+                                         PrincipalId node) {
+  if (!log.records.empty() && log.records.front().index.value != log.snapshot_index.value + 1)
+    return unreadable("the snapshot");
+  const std::unique_ptr<Machine> machine = route.create(node, nullptr);
+  Effects unused;
+  machine->step(Start{node, route.membership, log}, unused);
+  const SessionObject* const state = dynamic_cast<const ObjectEngine&>(*machine).committed_state();
+  const auto* const replica = dynamic_cast<const ReplicaReporter*>(backend_in(machine.get()));
+  if (state == nullptr || replica == nullptr)
+    return Error{ErrorCode::Configuration,
+                 "object " + route.name + ": its backend shows no state on this node"};
+  return SalvagedState{
+      state->clone(),
+      {fmt::format(
+          "It holds the log up to entry {}, which the node knew to be committed. It leaves "
+          "out later entries, which may have been acknowledged.",
+          replica->replica_status().committed)}};
 }
 
 Result<SalvagedState> salvage_registers(const Recovered& log, const Object& initial,

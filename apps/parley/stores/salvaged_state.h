@@ -13,6 +13,7 @@
 namespace parley {
 
 class PartitionedBackend;
+struct InstanceRoute;
 
 struct SalvagedState {
   std::unique_ptr<Object> state;   ///< With sessions.
@@ -25,6 +26,10 @@ std::optional<LogIndex> cut_at_lost_record(Recovered& log);
 /// For the backends that keep a LogReplica. `initial` is the object as its backend sees it, with
 /// sessions. `committed_only`: leave out the entries after the last recorded commit index.
 Result<SalvagedState> salvage_log(const Recovered& log, const Object& initial, bool committed_only);
+
+/// For any other backend with a log: what it knows to be committed when it starts on that node.
+Result<SalvagedState> salvage_by_backend(const Recovered& log, const InstanceRoute& route,
+                                         PrincipalId node);
 
 /// For a PartitionedObject: the value that the node accepted last for each key.
 Result<SalvagedState> salvage_registers(const Recovered& log, const Object& initial,
