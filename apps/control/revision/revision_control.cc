@@ -12,6 +12,8 @@
 namespace parley::revision {
 namespace {
 
+constexpr Duration plugin_notice_time = 1500ms;
+
 /// It is public, so it omits reasons, which can quote the file. Empty if the change is complete.
 std::string change_in_words(const Revision& revision) {
   if (revision.steps_done == revision.steps.size()) return {};
@@ -40,7 +42,10 @@ RevisionControl::RevisionControl(NodeEnvironment& environment, const LostLogs& l
     : environment_(environment),
       losses_(losses),
       reconciler_(environment.service(), *this, std::move(progress), std::move(stored)),
-      timer_(environment.driver().make_timer([this] { poll(); })) {
+      timer_(environment.driver().make_timer([this] { poll(); })),
+      delay_(environment.driver().make_timer([this] {
+        for (auto& each : std::exchange(delayed_plans_, {})) reconciler_.survey(std::move(each));
+      })) {
   if (const SharedRevision& current = reconciler_.revision())
     environment_.greeter().require_origin(current->origin_digest);
   poll();
@@ -152,18 +157,29 @@ void RevisionControl::adopt(SharedRevision revision, bool check_only, Done done)
 
 void RevisionControl::request(const ChangePlanner& planner, bool applies,
                               const RevisionLoader::Planned& done) {
+  const auto proceed = std::bind_front(&RevisionControl::plan, this, planner, applies, done);
   reconciler_.survey([=, this](const Survey& survey) {
-    const auto planning = [=](const Revision& from, const DocumentReader& read) {
-      return planner(from, survey, read);
+    const auto has_other_builds = [&](const auto& node) {
+      return node.second.plugins != survey.local.begin()->second.plugins;
     };
-    loader_.plan(reconciler_.revision(), planning, applies,
-                 [=, this](const Result<ChangePlan>& plan) {
-                   if (!plan || !applies || !plan->is_new) return done(plan);
-                   reconciler_.submit(plan->next, [=](const Status& status) {
-                     status ? done(plan) : done(status.error());
-                   });
-                 });
+    if (std::ranges::none_of(survey.local, has_other_builds)) return proceed(survey);
+    // The plan depends on the nodes' files, and one may have been copied since their last look.
+    if (delayed_plans_.empty()) delay_->start_after(plugin_notice_time);
+    delayed_plans_.emplace_back(proceed);
   });
+}
+
+void RevisionControl::plan(const ChangePlanner& planner, bool applies,
+                           const RevisionLoader::Planned& done, const Survey& survey) {
+  const auto planning = [=](const Revision& from, const DocumentReader& read) {
+    return planner(from, survey, read);
+  };
+  loader_.plan(
+      reconciler_.revision(), planning, applies, [=, this](const Result<ChangePlan>& plan) {
+        if (!plan || !applies || !plan->is_new) return done(plan);
+        reconciler_.submit(
+            plan->next, [=](const Status& status) { status ? done(plan) : done(status.error()); });
+      });
 }
 
 void RevisionControl::permit_member_change(InstanceId object, const PrincipalSet& members,

@@ -80,6 +80,8 @@ class RevisionControl final : private ReconcilerHost {
   std::string awaited_after_upgrade(Duration since_adoption) override;
   IdentityGuard* identity() override;
   void poll();
+  void plan(const ChangePlanner& planner, bool applies, const RevisionLoader::Planned& done,
+            const Survey& survey);
   void on_stored(const Revision& revision) override;
 
   NodeEnvironment& environment_;
@@ -91,6 +93,8 @@ class RevisionControl final : private ReconcilerHost {
   Renewal renewal_{environment_, *this};
   HistoryIds written_ids_ = read_history_ids(environment_.directory());
   std::unique_ptr<ServiceDriver::Timer> timer_;
+  std::vector<std::function<void(const Survey&)>> delayed_plans_;
+  std::unique_ptr<ServiceDriver::Timer> delay_;
   std::string logged_;
   std::uint64_t followed_file_ = 0;
 };
