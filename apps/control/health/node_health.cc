@@ -116,8 +116,7 @@ void NodeHealth::observe(Time now) {
       continue;
     }
     const InstanceId id = watched.route->id;
-    if (losses_.needs_peers(id))
-      losses_.review(*watched.route, watched.health.verdict(now).available);
+    if (losses_.needs_peers(id)) losses_.review(*watched.route, watched.health);
     const Participation participation = losses_.participation(id);
     InstanceHealth::View view{.available = works && participation == Participation::Voting,
                               .membership = kernel_.membership(watched.route->id),
@@ -279,7 +278,8 @@ std::string NodeHealth::missing_members(const Watched& watched,
   missing.for_each([&](PrincipalId peer) {
     if (environment_.rejects(peer, watched.route->id)) rejected.insert(peer);
     const std::string* const objection = codes_.objection(peer, watched.route->id);
-    if (objection != nullptr) reason.append(", ").append(*objection);
+    if (objection != nullptr && reason.find(*objection) == std::string::npos)
+      reason.append(", ").append(*objection);
   });
   if (!rejected.empty())
     reason += ", messages from " + environment_.names(rejected) + " fail authentication";

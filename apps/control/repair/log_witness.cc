@@ -102,6 +102,14 @@ bool LogWitness::has_lost(PrincipalId peer, InstanceId log) const {
   return found != logs_.end() && found->second.stale.contains(peer);
 }
 
+/// Emptied Byzantine replicas do not believe a single witness, which may then hold the last copy.
+bool LogWitness::may_rejoin(InstanceId log) const {
+  const ObjectEntry* const object = environment_.tables().deployment.object(log);
+  return object != nullptr &&
+         (!object->is_byzantine() ||
+          logs_.at(log).stale.size() <= faulty_max(object->membership.members.size()));
+}
+
 bool LogWitness::on_frame(PrincipalId from, ByteView frame) {
   const auto message = revision::open_registry_frame(
       environment_.greeter(), from, environment_.self(), frame, revision::SealedKind::LogMarks);
@@ -113,7 +121,8 @@ bool LogWitness::on_frame(PrincipalId from, ByteView frame) {
   std::size_t remembered = 0;
   for (const auto& [id, others] : record_.peers) remembered += others.size();
   for (const auto& [id, mark] : *marks) {
-    if (!logs_.contains(id) || is_lost_(id) || (token != 0 && mark.token != token) ||
+    if (!logs_.contains(id) || is_lost_(id) || (has_lost(from, id) && !may_rejoin(id)) ||
+        (token != 0 && mark.token != token) ||
         !environment_.tables().instance(id)->hosts.contains(from) ||
         (record_.mark_of(id, from) == nullptr && remembered++ >= remembered_marks_max))
       continue;

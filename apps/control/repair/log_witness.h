@@ -40,6 +40,8 @@ class LogWitness {
   bool has_rejoined(InstanceId log) const { return std::ranges::count(record_.rejoined, log) > 0; }
   /// Whether the peer lacks records that this node remembers. Any instance may be given.
   bool has_lost(PrincipalId peer, InstanceId log) const;
+  /// Whether this node accepts such peers again once they send marks.
+  bool may_rejoin(InstanceId log) const;
 
  private:
   struct Log {

@@ -86,12 +86,10 @@ bool LostLogs::admit(const Arrived& arrived) {
          (!is_in(Stage::Lost, id) && !awaits_witnesses(*tables_.instance(id)));
 }
 
-/// A replica needs the reports of its peers to rejoin, so this concerns only programs.
+/// A replica needs the reports of its peers to rejoin.
 const std::string* LostLogs::objection(PrincipalId peer, InstanceId instance) const {
-  static const std::string reason = "a node has lost its log";
-  return witness_.has_lost(peer, instance) && tables_.deployment.object(instance) == nullptr
-             ? &reason
-             : nullptr;
+  static const std::string reason = "a peer lacks data that this node holds";
+  return witness_.has_lost(peer, instance) && !witness_.may_rejoin(instance) ? &reason : nullptr;
 }
 
 void LostLogs::judge() {
@@ -132,6 +130,7 @@ Status LostLogs::lose(const InstanceRoute& route) {
   Log& log = logs_.at(route.id);
   log.stage = Stage::Lost;
   log.lost_at = environment_.now();
+  log.committed.reset();
   if (tables_.deployment.object(route.id) != nullptr)
     environment_.log(LogLevel::Warning, "object " + route.name + ": " + obstacle(route));
   return log.marker.empty() || log.marker.is_file() ? Status{} : log.marker.replace({});
@@ -188,16 +187,32 @@ bool LostLogs::is_renewable(const InstanceRoute& route) const {
          revision::DefinedObject{object, tables_.plugins_of(object)}.immovable_because().empty();
 }
 
-void LostLogs::review(const InstanceRoute& route, const PrincipalSet& available) {
+PrincipalSet LostLogs::intact_members(const InstanceRoute& route, const InstanceHealth& health) {
+  const InstanceHealth::Verdict verdict = health.verdict(environment_.now());
+  PrincipalSet available = verdict.available - PrincipalSet{self_};
+  // The members may have changed since the initial ones, and such a backend finds them by itself.
+  if (route.on_data_loss == OnDataLoss::Recover) return available | witness_.objectors(route.id);
+  if (health.view().is_byzantine || !health.view().replica) return available;
+  // A lagging member would form a majority with this one, without what both lack.
+  Log& log = logs_.at(route.id);
+  PrincipalSet current;
+  for (const PrincipalId member : available.members()) {
+    const InstanceReport* const report = health.report_since(member, log.lost_at);
+    if (report == nullptr) continue;
+    if (!log.committed && report->leads) log.committed = report->committed;
+    if (log.committed && report->committed >= *log.committed) current.insert(member);
+  }
+  return current;
+}
+
+void LostLogs::review(const InstanceRoute& route, const InstanceHealth& health) {
   PARLEY_ASSERT(needs_peers(route.id));
   Log& log = logs_.at(route.id);
   const bool recovers = route.on_data_loss == OnDataLoss::Recover;
   const bool awaits_renewal = log.stage == Stage::Lost && is_renewable(route) &&
                               environment_.now() < log.lost_at + renewal_patience;
-  // The members may have changed since the initial ones, and such a backend finds them by itself.
-  const PrincipalSet intact = recovers ? available | witness_.objectors(route.id) : available;
   if (awaits_renewal || awaits_witnesses(route) ||
-      (intact - PrincipalSet{self_}).size() < intact_members_needed(route))
+      intact_members(route, health).size() < intact_members_needed(route))
     return;
   witness_.dismiss_objections(route.id);
   if (log.stage != Stage::Lost) return;  // Too few have objected to be believed.

@@ -10,6 +10,7 @@
 // The file `emptied.NAME` records the loss of a durable log across restarts.
 #pragma once
 
+#include "apps/control/health/instance_health.h"
 #include "apps/control/repair/log_witness.h"
 
 namespace parley {
@@ -37,8 +38,7 @@ class LostLogs {
   Participation participation(InstanceId instance) const;
   /// Whether the replica waits for `review`.
   bool needs_peers(InstanceId instance) const;
-  /// `available`: the members that have recently reported that they vote.
-  void review(const InstanceRoute& route, const PrincipalSet& available);
+  void review(const InstanceRoute& route, const InstanceHealth& health);
   /// What the node waits for after a loss; empty if it does not.
   std::string obstacle(const InstanceRoute& route) const;
   /// The objects that must be renewed for this node's sake, also those of the recovery guard.
@@ -50,6 +50,8 @@ class LostLogs {
     FilePath marker{};  ///< Empty in a volatile store.
     Stage stage = Stage::Intact;
     Duration lost_at{};
+    std::optional<std::uint64_t>
+        committed{};                  ///< By the first leader that reported after the loss.
     std::optional<bool> was_empty{};  ///< At the boot; nullopt if it has started since.
   };
 
@@ -61,6 +63,7 @@ class LostLogs {
   bool is_renewable(const InstanceRoute& route) const;
   bool awaits_witnesses(const InstanceRoute& route) const;
   PrincipalSet trusted_witnesses(const InstanceRoute& route) const;
+  PrincipalSet intact_members(const InstanceRoute& route, const InstanceHealth& health);
   std::size_t intact_members_needed(const InstanceRoute& route) const;
 
   NodeEnvironment& environment_;

@@ -111,10 +111,11 @@ void RecoveryMonitor::watch_instance(const InstanceRoute& route) {
   episode->second.remind_after *= 2;
   environment_.log(
       LogLevel::Warning,
-      fmt::format("object {}: still recovering after {:.0f} s. Recovery needs an intact "
-                  "majority without this node, or answers from all other members. If they "
-                  "are permanently lost, see `parley objects salvage`",
-                  route.name, took.count()));
+      fmt::format(
+          "object {}: still recovering after {:.0f} s. Recovery needs an intact "
+          "majority without this node, or answers from all other members. If all of "
+          "them run, or cannot return, too many have lost data; see `parley objects salvage`",
+          route.name, took.count()));
 }
 
 void RecoveryMonitor::watch_peers(const RecoveryGuard& guard) {
