@@ -102,9 +102,9 @@ std::optional<Waits::Hold> current_hold(const State& state, const DatabaseKey& k
   return lasts ? hold : std::nullopt;
 }
 
-/// The waits of `before` that have fewer elements in `after`.
-std::vector<Waits::Wait> deprived_waits(const State& before, const State& after,
-                                        const DatabaseKey& key, std::int64_t now_ms) {
+/// Accepts the waits of `before` that have fewer elements in `after`. Empty if none can have.
+Waits::Accepts deprived_waits(const State& before, const State& after, const DatabaseKey& key,
+                              std::int64_t now_ms) {
   const Entry* const had = entry_at(before, key, now_ms);
   if (had == nullptr || had->collection() == nullptr) return {};
   const Entry* has = entry_at(after, key, now_ms);
@@ -112,21 +112,18 @@ std::vector<Waits::Wait> deprived_waits(const State& before, const State& after,
   if (has != nullptr && has->deadline_ms() < std::min(had->deadline_ms(), now_ms + hold_ms_max)) {
     has = nullptr;
   }
-  // A push need not visit the waits, of which a queue may have thousands.
+  // A push deprives no client.
   if (has != nullptr && type_of(*has) == type_of(*had) && type_of(*had) != Type::Stream &&
       has->collection()->size() >= had->collection()->size()) {
     return {};
   }
-  std::vector<Waits::Wait> deprived;
-  std::string_view compared;
-  bool has_fewer = false;
-  for (const Waits::Wait& wait : before.waits.of(key)) {
-    if (std::exchange(compared, wait.wanted) != wait.wanted) {
-      has_fewer = loses_element(wait.wanted, *had, has);
-    }
-    if (has_fewer && wait.until_ms > now_ms && !is_behind(wait, had)) deprived.push_back(wait);
-  }
-  return deprived;
+  const auto has_fewer = [had, has](const Waits::Wait& wait) {
+    return loses_element(wait.wanted, *had, has);
+  };
+  if (!before.waits.first_by_wanted(key, has_fewer)) return {};
+  return [has_fewer, had, now_ms](const Waits::Wait& wait) {
+    return wait.until_ms > now_ms && !is_behind(wait, had) && has_fewer(wait);
+  };
 }
 
 /// False only if the command certainly changes no key that has elements and a blocked client.
@@ -168,21 +165,16 @@ std::string_view node_of_client(std::string_view client) {
 std::optional<Waits::Wait> earlier_turn(const Call& call, const WaitSource& source,
                                         std::string_view client) {
   const Entry* const entry = call.keys.find(source.key.key);
-  std::vector<Waits::Wait> waits = call.state.waits.of(source.key);
-  std::erase_if(waits, [&](const Waits::Wait& wait) {
-    return wait.arrival == 0 || wait.wanted != source.wanted ||
-           wait.until_ms <= call.keys.now_ms() || is_behind(wait, entry);
+  std::size_t elements = elements_for(source.wanted, entry);
+  std::optional<Waits::Wait> earliest;
+  bool has_turn = true;
+  call.state.waits.first_by_arrival(source.key, source.wanted, [&](const Waits::Wait& wait) {
+    if (wait.until_ms <= call.keys.now_ms() || is_behind(wait, entry)) return false;
+    if (!earliest) earliest = wait;
+    has_turn = elements-- > 0;
+    return !has_turn || node_of_client(wait.client) == node_of_client(client);
   });
-  const std::size_t elements = elements_for(source.wanted, entry);
-  if (waits.size() <= elements) return std::nullopt;
-  const auto served = waits.begin() + static_cast<std::ptrdiff_t>(elements);
-  std::ranges::partial_sort(waits, served, {}, [](const Waits::Wait& wait) {
-    return std::pair{wait.arrival, wait.client};
-  });
-  const bool has_turn = std::any_of(waits.begin(), served, [&](const Waits::Wait& wait) {
-    return node_of_client(wait.client) == node_of_client(client);
-  });
-  return has_turn ? std::nullopt : std::optional{waits.front()};
+  return has_turn ? std::nullopt : earliest;
 }
 
 /// Whether a blocked client must leave the elements to other nodes. A node that does not come for
@@ -199,11 +191,10 @@ bool yields_turn(Call& call, const std::vector<WaitSource>& sources, std::string
   const std::optional<Waits::Hold> hold = current_hold(call.state, source->key, now_ms);
   if (!hold) waits.begin_hold(source->key, *earlier, now_ms);
   if (!hold || now_ms - hold->since_ms < hold_ms_max) return true;
-  const Waits before = waits;
-  for (const Waits::Wait& wait : before.of(source->key)) {
-    if (node_of_client(wait.client) == node_of_client(earlier->client))
-      waits.erase(source->key, wait.client);
-  }
+  waits.erase_each(Waits{waits}, source->key,
+                   [node = node_of_client(earlier->client)](const Waits::Wait& wait) {
+                     return node_of_client(wait.client) == node;
+                   });
   waits.end_hold(source->key);
   return false;
 }
@@ -238,15 +229,16 @@ CommandReply run_after_waiters(Call& call, const CommandSpec& spec,
 
   const std::int64_t now_ms = call.keys.now_ms();
   for (const DatabaseKey& key : changed) {
-    const std::vector<Waits::Wait> deprived = deprived_waits(before, state, key, now_ms);
-    if (deprived.empty()) continue;
+    const Waits::Accepts is_deprived = deprived_waits(before, state, key, now_ms);
+    const auto first = is_deprived ? before.waits.first_by_name(key, is_deprived) : std::nullopt;
+    if (!first) continue;
     const std::optional<Waits::Hold> hold = current_hold(before, key, now_ms);
-    if (!hold) state.waits.begin_hold(key, deprived.front(), now_ms);
+    if (!hold) state.waits.begin_hold(key, *first, now_ms);
     if (!hold || now_ms - hold->since_ms < hold_ms_max) {
       call.moment.is_deferred = true;
       continue;
     }
-    for (const Waits::Wait& wait : deprived) state.waits.erase(key, wait.client);
+    state.waits.erase_each(before.waits, key, is_deprived);
     state.waits.end_hold(key);
   }
   if (!call.moment.is_deferred) return reply;

@@ -7,10 +7,10 @@
 // Every wait has a lease, which removes those of a node that has crashed. A copy is O(1).
 #pragma once
 
+#include <functional>
 #include <optional>
 #include <set>
 #include <string>
-#include <vector>
 
 #include "plugins/object/kv/tree.h"
 
@@ -46,11 +46,19 @@ class Waits {
   bool empty() const { return tree_.empty(); }
   bool is_awaited(std::size_t database, std::string_view key) const;
   std::set<DatabaseKey> keys() const;
-  /// In the order of the clients' names.
-  std::vector<Wait> of(const DatabaseKey& key) const;
+  /// These three return the first wait of the key that is accepted, and visit no later one.
+  using Accepts = std::function<bool(const Wait&)>;
+  std::optional<Wait> first_by_name(const DatabaseKey& key, const Accepts& accepts) const;
+  /// Visits only the clients that take turns for `wanted`.
+  std::optional<Wait> first_by_arrival(const DatabaseKey& key, std::string_view wanted,
+                                       const Accepts& accepts) const;
+  /// Visits one wait for each value of `wanted`.
+  std::optional<Wait> first_by_wanted(const DatabaseKey& key, const Accepts& accepts) const;
   std::optional<Wait> find(const DatabaseKey& key, std::string_view client) const;
   void put(const DatabaseKey& key, const Wait& wait);
   void erase(const DatabaseKey& key, std::string_view client);
+  /// Erases the clients whose waits in `copy`, which is another object, are accepted.
+  void erase_each(const Waits& copy, const DatabaseKey& key, const Accepts& accepts);
 
   std::optional<Hold> hold_of(const DatabaseKey& key) const;
   void begin_hold(const DatabaseKey& key, const Wait& cause, std::int64_t now_ms);
@@ -68,7 +76,12 @@ class Waits {
   bool append(EntryPointer entry);
 
  private:
+  void index(std::uint64_t order, EntryPointer entry);
+  void erase_named(std::uint64_t order, std::string_view name);
+
   Tree tree_;
+  /// The same entries without the holds. Those of one key are sorted by `wanted` and arrival.
+  Tree by_arrival_;
 };
 
 }  // namespace parley::kv
