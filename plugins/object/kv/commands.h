@@ -95,7 +95,7 @@ Addressed address_of(std::uint32_t cluster_version, Words words, std::size_t dat
 Words without_options(std::uint32_t cluster_version, Words words);
 
 /// Whether the words, run as a command under that cluster version, can never change a state.
-bool only_reads(Words words, std::uint32_t cluster_version = version_with_waits);
+bool only_reads(Words words, std::uint32_t cluster_version = version_with_batched_transactions);
 /// The one key that the words, run as a command, are about; nullopt if they are
 /// about more than one, or all. Words that need no key count as being about the empty one.
 std::optional<std::string_view> only_key(Words words);

@@ -134,6 +134,7 @@ struct Moment {
   std::string_view user{};          ///< Of PARLEY.AS, as `id:name`. Empty: the default user.
   std::string_view origin{};        ///< Names the client, if it tracks keys.
   bool script_refused = false;      ///< A script exceeded a budget, which undoes its transaction.
+  std::size_t batch_position = 0;   ///< Of the running command or transaction.
 };
 
 /// A collection that a command reads.

@@ -96,6 +96,26 @@ const CommandSpec* usable(Words words, std::uint32_t cluster_version = version_w
   return spec != nullptr && has_arity(*spec, words.size()) ? spec : nullptr;
 }
 
+bool may_run_within(const CommandSpec& spec, Within within, std::uint32_t cluster_version) {
+  return within == Within::Nothing || (spec.flags & nests) == 0 ||
+         (within == Within::Batch && spec.run == run_parley_exec &&
+          cluster_version >= version_with_batched_transactions);
+}
+
+bool only_reads_within(Words words, Within within, std::uint32_t cluster_version) {
+  words = address_of(cluster_version, words).words;
+  const CommandSpec* const spec = usable(words, cluster_version);
+  if (spec == nullptr || (spec->flags & reads) != 0 ||
+      !may_run_within(*spec, within, cluster_version))
+    return true;
+  if (spec->run != run_parley_exec && spec->run != run_parley_batch) return false;
+  const Within inner = spec->run == run_parley_exec ? Within::Transaction : Within::Batch;
+  const std::optional<Transaction> transaction = parse_transaction(words, cluster_version);
+  return !transaction || std::ranges::all_of(transaction->commands, [&](Words nested) {
+    return only_reads_within(nested, inner, cluster_version);
+  });
+}
+
 std::optional<std::size_t> parse_database(std::string_view word) {
   const auto number = static_cast<std::size_t>(parse_integer(word).value_or(-1));
   return number < databases_count ? std::optional{number} : std::nullopt;
@@ -175,7 +195,8 @@ bool watched_key_changed(const Call& call, const Transaction& transaction) {
 }
 
 /// Under PARLEY.WITH, a reply that has no room rolls the transaction back, so that the caller can
-/// repeat it. Otherwise only that command fails. An exceeded budget always rolls it back.
+/// repeat it. Otherwise only that command fails. An exceeded budget always rolls it back, and so
+/// does a limit that earlier members of its batch have helped to reach.
 CommandReply run_transaction(Call& call, const Transaction& transaction) {
   std::optional<State> before;
   Meter& meter = call.meter;
@@ -190,7 +211,8 @@ CommandReply run_transaction(Call& call, const Transaction& transaction) {
     const std::size_t room = meter.reply_room();
     const CommandReply& reply = replies.emplace_back(
         run_command(call.state, call.moment, words, Within::Transaction, call.keys.database()));
-    if (call.moment.script_refused && before) {
+    const bool is_postponed = call.moment.batch_position > 0 && came_too_late(call, reply);
+    if ((call.moment.script_refused || is_postponed) && before) {
       call.state = *std::move(before);
       return reply;
     }
@@ -286,17 +308,8 @@ Words without_options(std::uint32_t cluster_version, Words words) {
 }
 
 bool only_reads(Words words, std::uint32_t cluster_version) {
-  words = address_of(cluster_version, without_options(cluster_version, words)).words;
-  const CommandSpec* const spec = usable(words, cluster_version);
-  if (spec == nullptr || (spec->flags & reads) != 0) return true;
-  if (spec->run != run_parley_exec && spec->run != run_parley_batch) return false;
-  const std::optional<Transaction> transaction = parse_transaction(words, cluster_version);
-  if (!transaction) return true;
-  return std::all_of(transaction->commands.begin(), transaction->commands.end(), [&](Words nested) {
-    const CommandSpec* const inner =
-        usable(address_of(cluster_version, nested).words, cluster_version);
-    return inner == nullptr || (inner->flags & (reads | nests)) != 0;
-  });
+  return only_reads_within(without_options(cluster_version, words), Within::Nothing,
+                           cluster_version);
 }
 
 std::optional<std::string_view> only_key(Words words) {
@@ -357,7 +370,7 @@ CommandReply run_command(State& state, Moment& moment, Words words, Within withi
   if (spec == nullptr) return unknown_command(words);
   if (!has_arity(*spec, words.size())) return wrong_arity(spec->name);
   const bool itself_writes = (spec->flags & (writes | nests)) == writes;
-  if (within != Within::Nothing && (spec->flags & nests) != 0) return nested_call(spec->name);
+  if (!may_run_within(*spec, within, state.cluster_version)) return nested_call(spec->name);
   Call call{state, moment, Keys{state, moment, database}, words, spec->name};
   if (!moment.user.empty()) {
     if (auto denied = check_permission(call, *spec)) return *std::move(denied);
@@ -456,6 +469,7 @@ CommandReply run_parley_batch(Call& call) {
     if (room - room_before >= batch_reply_size) break;
     if (steps > meter.steps_max() / 8 || kept > meter.memory_max() / 8) break;
     meter.restart();
+    call.moment.batch_position = replies.size();
     if (replies.size() % Tree::prefetch_max == 0) prefetch_keys(call.state, rest);
     CommandReply reply =
         run_command(call.state, call.moment, rest.front(), Within::Batch, call.keys.database());

@@ -78,7 +78,11 @@ CommandReply Preparation::run(Call& call, Execution::Body body) {
   const std::size_t room_max = std::min(
       room_, configured_size(call.state, Setting::ScriptEffects, effects_budget(call.state.quota)));
   const std::size_t room = room_max - std::min(room_max, taken);
-  const bool follows_others = is_batch_ && !replacements_.empty();
+  if (is_batch_ && member_.position != call.moment.batch_position) {
+    member_ = {call.moment.batch_position, !replacements_.empty(),
+               Budget::starting_now(budget_.clock)};
+  }
+  const bool follows_others = member_.follows_others;
   const bool batch_is_over =
       follows_others && (budget_.steps > batch_steps_max || effects_size_ > batch_effects_max ||
                          budget_.elapsed() > batch_time_max);
@@ -87,12 +91,14 @@ CommandReply Preparation::run(Call& call, Execution::Body body) {
       replacements_.emplace_back(Replacement{first + 1, first + call.words.size(), {}}).effects;
   if (batch_is_over || room < Execution::room_min) return apply_effects(call, effects);
 
-  Budget own = Budget::starting_now(budget_.clock);
+  Budget& own = member_.budget;
+  const std::uint64_t steps_before = own.steps;
   Budget& budget = is_batch_ ? own : budget_;
   set_limits(call.state, budget);
   Execution::Outcome outcome =
       Execution{call, interpreter_, budget, room}.run_body(body, follows_others);
-  budget_.steps += own.is_exceeded() && own.excess != Excess::Quota ? steps_max : own.steps;
+  budget_.steps +=
+      own.is_exceeded() && own.excess != Excess::Quota ? steps_max : own.steps - steps_before;
   effects = std::move(outcome.effects);
   effects_size_ += effects.size();
   return std::move(outcome.reply);

@@ -39,12 +39,20 @@ class Preparation {
     Bytes effects;
   };
 
+  /// The script or transaction of a batch that is running.
+  struct Member {
+    std::size_t position = SIZE_MAX;
+    bool follows_others = false;  ///< An earlier member had a script.
+    Budget budget{};
+  };
+
   const CommandView& command_;
   std::size_t room_;
   Interpreter& interpreter_;
-  /// In a batch each script has a budget of its own, and this is their sum.
+  /// In a batch each script or transaction has a budget of its own, and this is their sum.
   Budget budget_;
   bool is_batch_;
+  Member member_{};
   std::size_t effects_size_ = 0;
   std::vector<Replacement> replacements_{};
 };
