@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "apps/kv/client_workarounds.h"
+#include "apps/kv/own_commands.h"
 #include "apps/service/disk/space_gate.h"
 #include "apps/service/reply_size.h"
 
@@ -12,7 +13,6 @@ namespace parley::resp {
 namespace {
 
 constexpr std::size_t entries_max = 256;
-constexpr std::size_t queue_bytes_max = std::size_t{256} << 10;
 /// An empty queue keeps buffers of up to this size.
 constexpr std::size_t kept_queue_bytes_max = std::size_t{4} << 10;
 
@@ -98,7 +98,7 @@ CommandReply reply_of(const PortFacts& facts, const std::optional<CallResult>& r
 }
 
 bool DataQueue::has_room() const {
-  return entries_.size() < entries_max && encoded_.size() < queue_bytes_max;
+  return entries_.size() < entries_max && encoded_.size() + own_replies_.size() < queue_bytes_max;
 }
 
 void DataQueue::push(WordViews words, const CommandInfo* info, std::uint32_t database, bool silent,
@@ -107,21 +107,55 @@ void DataQueue::push(WordViews words, const CommandInfo* info, std::uint32_t dat
   if (!caller.empty()) with_caller.insert(with_caller.end(), words.begin(), words.end());
   const std::size_t count =
       append_batched(encoded_, caller.empty() ? words : WordViews{with_caller}, database);
-  ReplyClass reply = info == nullptr ? ReplyClass::Any : info->reply;
-  if (reply == ReplyClass::ScalarWithoutOptions && words.size() > 3 &&
-      std::none_of(words.begin() + 3, words.end(),
-                   [](std::string_view option) { return equal_words(option, "GET"); })) {
-    reply = ReplyClass::Scalar;
-  }
-  const std::size_t reply_bytes = reply_reservation(reply, words.size());
   entries_.push_back({.info = info,
                       .end = encoded_.size(),
+                      .own_replies_end = own_replies_.size(),
                       .words_count = static_cast<std::uint32_t>(count),
-                      .reply_bytes = static_cast<std::uint32_t>(reply_bytes),
+                      .replies = ReplyEstimate::of(info, words),
                       .added_count = static_cast<std::uint8_t>(count - words.size()),
                       .alone = stands_alone(words.front()),
                       .silent = silent,
                       .is_tracked = is_tracked});
+}
+
+void DataQueue::push_transaction(ByteView method, std::string_view name, ReplyEstimate replies,
+                                 bool silent) {
+  Reader in{method};
+  in.varint();  // The stamp.
+  const auto count = static_cast<std::uint32_t>(in.varint());
+  Writer out{encoded_};
+  out.text(std::to_string(count));
+  out.raw(in.rest());
+  exec_name_ = name;
+  entries_.push_back({.info = nullptr,
+                      .end = encoded_.size(),
+                      .own_replies_end = own_replies_.size(),
+                      .words_count = count,
+                      .replies = replies,
+                      .added_count = 0,
+                      .alone = false,
+                      .silent = silent,
+                      .is_tracked = false,
+                      .is_transaction = true});
+}
+
+void DataQueue::push_own_reply(const CommandReply& reply, Protocol protocol) {
+  append_reply(own_replies_, reply, protocol);
+  entries_.back().own_replies_end = own_replies_.size();
+}
+
+std::string_view DataQueue::own_replies_after(std::size_t position) const {
+  return std::string_view{own_replies_}
+      .substr(0, entries_[position].own_replies_end)
+      .substr(position == 0 ? 0 : entries_[position - 1].own_replies_end);
+}
+
+/// Null if the object does not list the command.
+CommandStatistics::Totals* DataQueue::totals_of(const Entry& entry, SessionHost& host) {
+  if (!entry.is_transaction)
+    return entry.info == nullptr ? nullptr : &host.statistics.of(false, entry.info->index);
+  const auto exec = std::ranges::find(own_commands(), OwnCommandId::Exec, &OwnCommand::id);
+  return &host.statistics.of(true, static_cast<std::size_t>(exec - own_commands().begin()));
 }
 
 std::size_t DataQueue::join_count() const {
@@ -164,23 +198,20 @@ Ask DataQueue::take() {
   ByteView rest;
   const Bytes start = method_start(rest);
   reads_ = only_reads(start, rest);
-  std::size_t sum = 0;
-  std::size_t largest = 0;
-  for (std::size_t i = 0; i < asked_; ++i) {
-    sum += entries_[i].reply_bytes;
-    largest = std::max<std::size_t>(largest, entries_[i].reply_bytes);
-  }
-  reply_bytes_ = std::min({sum, batch_reply_bytes + largest, call_reply_bytes_max});
+  ReplyEstimate replies;
+  for (const Entry& entry : std::span{entries_}.first(asked_)) replies.add(entry.replies);
+  reply_bytes_ = replies.bytes();
   const bool batchable = joins_ && !entries_.front().alone && rest.size() <= queue_bytes_max;
   return {.port = port_call,
           .value = encode_call_of_parts(reads_, timeout_for(facts_.request_timeout, rest.size()),
                                         start, rest),
           .batchable = batchable ? static_cast<std::uint32_t>(asked_) : 0,
           .reads = reads_,
-          .scalar_replies = largest <= scalar_reply_bytes};
+          .scalar_replies = replies.is_scalar()};
 }
 
 Words DataQueue::words_asked(std::size_t index) const {
+  if (entries_[index].is_transaction) return {exec_name_};
   Words words;
   Reader reader{ByteView{encoded_}.subspan(index == 0 ? 0 : entries_[index - 1].end)};
   // The count comes first.
@@ -218,7 +249,7 @@ void DataQueue::answer_joined(std::optional<ByteView> result, SessionHost& host,
     if (count > 0 && count <= asked_) {
       const Duration share = took / static_cast<std::int64_t>(count);
       for (const Entry& entry : std::span{entries_}.first(count)) {
-        if (entry.info != nullptr) host.statistics.add(false, entry.info->index, share);
+        if (auto* const totals = totals_of(entry, host)) totals->add(share);
       }
       return answer_each(replies, count, host, out, protocol);
     }
@@ -226,11 +257,18 @@ void DataQueue::answer_joined(std::optional<ByteView> result, SessionHost& host,
   const CommandReply reply =
       reply_of(facts_, result ? decode_result(*result) : std::nullopt, reads_, host);
   for (std::size_t i = 0; i < asked_; ++i) {
-    if (entries_[i].silent) continue;
-    if (failed(reply)) host.statistics.add_error(std::get<CommandReply::Failure>(reply.value).text);
-    // The words of a large command are not copied, and need no workaround.
-    const bool is_small = entries_[i].end <= joined_bytes_max;
-    append_reply(out, is_small ? adapt_cluster_error(words_asked(i), reply) : reply, protocol);
+    if (auto* const totals = entries_[i].is_transaction ? totals_of(entries_[i], host) : nullptr) {
+      totals->add(took);
+      ++totals->failed;
+    }
+    if (!entries_[i].silent) {
+      if (failed(reply))
+        host.statistics.add_error(std::get<CommandReply::Failure>(reply.value).text);
+      // The words of a large command are not copied, and need no workaround.
+      const bool is_small = entries_[i].end <= joined_bytes_max;
+      append_reply(out, is_small ? adapt_cluster_error(words_asked(i), reply) : reply, protocol);
+    }
+    out += own_replies_after(i);
   }
   drop(asked_);
 }
@@ -252,22 +290,30 @@ void DataQueue::answer_each(Reader replies, std::size_t count, SessionHost& host
     const std::size_t before = out.size();
     append_counted(out, replies, host, protocol);
     const CommandInfo* const info = entries_[i].info;
-    if (info != nullptr && out[before] == '-') ++host.statistics.of(false, info->index).failed;
+    if (auto* const totals = out[before] == '-' ? totals_of(entries_[i], host) : nullptr)
+      ++totals->failed;
     if (info != nullptr && info->publishes && out[before] == ':' && !host.subscriptions.empty() &&
         !host.counts_across_nodes()) {
       out.resize(before);
       append_reply(out, number_reply(host.subscriptions.receivers_of(words_asked(i)[1])), protocol);
     }
     if (entries_[i].silent) out.resize(before);
+    if (!own_replies_.empty()) out += own_replies_after(i);
   }
   drop(count);
 }
 
 void DataQueue::drop(std::size_t count) {
   const std::size_t size = entries_[count - 1].end;
+  const std::size_t replies_size = entries_[count - 1].own_replies_end;
+  own_replies_.erase(0, replies_size);
+  if (own_replies_.capacity() > kept_queue_bytes_max) own_replies_.shrink_to_fit();
   encoded_.erase(encoded_.begin(), encoded_.begin() + static_cast<std::ptrdiff_t>(size));
   entries_.erase(entries_.begin(), entries_.begin() + static_cast<std::ptrdiff_t>(count));
-  for (Entry& entry : entries_) entry.end -= size;
+  for (Entry& entry : entries_) {
+    entry.end -= size;
+    entry.own_replies_end -= replies_size;
+  }
   asked_ = 0;
   dropped_ += count;
   if (encoded_.capacity() > 2 * encoded_.size() + kept_queue_bytes_max) {

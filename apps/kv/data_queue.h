@@ -6,6 +6,9 @@
 // nothing is asked for before what was asked earlier has been answered. Commands
 // are kept in the encoding that they have in a batch. Pure.
 //
+// A whole transaction may be one entry. Replies that the port has made to later commands wait here
+// too, so that those commands do not end the batch.
+//
 // A backend that is partitioned by key gets one such method for successive commands on one key.
 // Without PortFacts::ordered_pipelines, it gets one for each key at once, and replies wait for
 // those of earlier commands.
@@ -16,6 +19,7 @@
 
 #include "apps/kv/ask.h"
 #include "apps/kv/reply_encoder.h"
+#include "apps/kv/reply_estimate.h"
 #include "apps/kv/session_host.h"
 
 namespace parley::resp {
@@ -24,12 +28,16 @@ class DataQueue {
  public:
   /// What every cluster version takes as one method, less the start of a batch.
   static constexpr std::size_t joined_bytes_max = (std::size_t{1} << 20) - 128;
+  /// A larger call shares no batch with other clients, and a larger queue is full.
+  static constexpr std::size_t queue_bytes_max = std::size_t{256} << 10;
 
   explicit DataQueue(const PortFacts& facts) : facts_(facts), joins_(facts.commands.has_batch()) {}
 
   bool empty() const { return entries_.empty(); }
   std::size_t size() const { return entries_.size(); }
-  std::size_t bytes() const { return encoded_.size() + early_bytes_; }
+  std::size_t bytes() const { return encoded_.size() + early_bytes_ + own_replies_.size(); }
+  /// Whether the client waits for more than one reply from the queue.
+  bool has_several() const { return size() > 1 || !own_replies_.empty(); }
   /// What to reserve for the replies to the commands that were last taken.
   std::size_t replies_bytes_max() const { return reply_bytes_; }
   bool has_room() const;
@@ -38,6 +46,10 @@ class DataQueue {
   /// reply.
   void push(WordViews words, const CommandInfo* info, std::uint32_t database, bool silent,
             const Words& caller = {}, bool is_tracked = false);
+  /// Takes the result of encode_exec, without watched keys. `name` is EXEC as the client wrote it.
+  void push_transaction(ByteView method, std::string_view name, ReplyEstimate replies, bool silent);
+  /// Keeps a reply until the last entry has been answered. Precondition: the queue is not empty.
+  void push_own_reply(const CommandReply& reply, Protocol protocol);
   bool is_tracked(std::size_t index) const { return entries_[index].is_tracked; }
 
   /// Effect: the first commands of the queue are asked for. Precondition: not
@@ -58,13 +70,15 @@ class DataQueue {
  private:
   struct Entry {
     const CommandInfo* info;
-    std::size_t end;  ///< In `encoded_`.
+    std::size_t end;              ///< In `encoded_`.
+    std::size_t own_replies_end;  ///< In `own_replies_`, of those that follow its reply.
     std::uint32_t words_count;
-    std::uint32_t reply_bytes;
+    ReplyEstimate replies;
     std::uint8_t added_count;  ///< The words that the port has put in front.
     bool alone;                ///< It may not be part of a batch.
     bool silent;
     bool is_tracked;
+    bool is_transaction = false;
   };
 
   /// The commands of one partition that are being asked for.
@@ -91,11 +105,15 @@ class DataQueue {
   bool only_reads(ByteView start, ByteView rest) const;
   void answer_each(Reader replies, std::size_t count, SessionHost& host, std::string& out,
                    Protocol protocol);
+  static CommandStatistics::Totals* totals_of(const Entry& entry, SessionHost& host);
+  std::string_view own_replies_after(std::size_t position) const;
   void drop(std::size_t count);
 
   const PortFacts& facts_;
   Bytes encoded_;
   std::vector<Entry> entries_;
+  std::string own_replies_;
+  std::string exec_name_;
   bool joins_;
   std::size_t asked_ = 0;  ///< Commands of the queue in the method being asked for.
   std::size_t reply_bytes_ = 0;

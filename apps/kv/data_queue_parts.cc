@@ -39,8 +39,7 @@ Bytes DataQueue::method_of(std::span<const std::size_t> positions) const {
 Ask DataQueue::take_by_partition() {
   std::map<std::string, std::size_t> part_of;
   Ask ask{port_call, encode_call_of_parts(false, facts_.request_timeout, {}, {})};
-  ask.scalar_replies = true;
-  reply_bytes_ = 0;
+  ReplyEstimate replies;
   for (std::size_t i = 0; i < entries_.size() && entries_[i].end <= joined_bytes_max; ++i) {
     if (early_.contains(dropped_ + i)) continue;
     const auto partition =
@@ -51,9 +50,10 @@ Ask DataQueue::take_by_partition() {
     if (is_new && i > 0 && facts_.ordered_pipelines) break;
     if (is_new) parts_.emplace_back();
     parts_[named->second].positions.push_back(i);
-    reply_bytes_ = std::min(reply_bytes_ + entries_[i].reply_bytes, call_reply_bytes_max);
-    ask.scalar_replies = ask.scalar_replies && entries_[i].reply_bytes <= scalar_reply_bytes;
+    replies.add(entries_[i].replies);
   }
+  reply_bytes_ = replies.separate_bytes();
+  ask.scalar_replies = replies.is_scalar();
   if (parts_.empty()) {
     entries_.front().alone = true;
     return take();
@@ -140,6 +140,7 @@ void DataQueue::release_early(std::string& out) {
   std::size_t count = 0;
   for (; !early_.empty() && early_.begin()->first == dropped_ + count; ++count) {
     out += early_.begin()->second;
+    out += own_replies_after(count);
     early_bytes_ -= early_.begin()->second.size();
     early_.erase(early_.begin());
   }

@@ -205,6 +205,12 @@ bool has_subcommands(OwnCommandId command) {
   return std::ranges::count(containers, command) > 0;
 }
 
+bool is_self_contained(OwnCommandId command) {
+  constexpr Own listed[] = {Own::Multi, Own::Discard, Own::Unwatch, Own::Select,
+                            Own::Ping,  Own::Echo,    Own::ReadMode};
+  return std::ranges::count(listed, command) > 0;
+}
+
 std::optional<std::string> check_budget(const OwnCommand& command, const Words& words,
                                         std::size_t request_max) {
   constexpr std::size_t word_charge = 256;

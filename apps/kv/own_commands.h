@@ -73,6 +73,9 @@ struct OwnCommand {
 std::span<const OwnCommand> own_commands();
 const OwnCommand* find_own_command(std::string_view name);
 bool has_subcommands(OwnCommandId command);
+/// Whether the command reads and changes only its own connection, and nothing there that the
+/// replies to earlier commands depend on.
+bool is_self_contained(OwnCommandId command);
 
 /// The error if the command needs more memory for these words than a node has whose requests may
 /// take `request_max` bytes.

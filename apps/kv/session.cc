@@ -85,6 +85,7 @@ std::size_t Session::reply_bytes_max() const {
     return reply_reservation(ReplyClass::Value, 0);
   }
   if (const auto* calling = std::get_if<Calling>(&asked_)) return named_reply_bytes(*calling);
+  if (const auto* executing = std::get_if<Executing>(&asked_)) return executing->reply_bytes;
   return std::holds_alternative<Data>(asked_) ? data_.replies_bytes_max() : call_reply_bytes_max;
 }
 
@@ -110,11 +111,12 @@ bool Session::stop_pipeline() {
     closing_ = true;
     return true;
   }
-  pipeline_.on_failure({.pipelines = data_.size() + (held_ ? 1 : 0) > 1 || parser_.held() > 0,
-                        .has_unread_requests = host_.has_unread_requests(id_),
-                        .reads_replies = replies_ != Replies::Off,
-                        .idle_time = host_.idle_time(id_)},
-                       facts_.request_timeout);
+  pipeline_.on_failure(
+      {.pipelines = data_.has_several() || (held_ && !data_.empty()) || parser_.held() > 0,
+       .has_unread_requests = host_.has_unread_requests(id_),
+       .reads_replies = replies_ != Replies::Off,
+       .idle_time = host_.idle_time(id_)},
+      facts_.request_timeout);
   return false;
 }
 
@@ -132,7 +134,7 @@ std::optional<Ask> Session::next_ask() {
       held_.reset();
       continue;
     }
-    if (!data_.empty()) return ask_data();
+    if (!data_.empty() && !(held_ && runs_ahead(*held_))) return ask_data();
     if (!held_) {
       if (parser_.fault().empty()) return std::nullopt;
       host_.count_error(ErrorKind::Protocol);
@@ -228,9 +230,8 @@ std::optional<Ask> Session::ask_data() {
     if (data_.is_tracked(i)) tracking_.remember(data_.words_asked(i));
   }
   // Earlier versions cannot limit the replies.
-  const bool splits = data_.size() > 1 &&
-                      facts_.capabilities.declares(PARLEY_GUARANTEE_PARTITIONS) &&
-                      host_.cluster_version() >= cluster_version_waits;
+  const bool splits =
+      data_.size() > 1 && !shares_batches() && host_.cluster_version() >= cluster_version_waits;
   return splits ? data_.take_by_partition() : data_.take();
 }
 
@@ -402,7 +403,8 @@ void Session::reply(const CommandReply& reply) {
     host_.statistics.add_error(error);
     if (timed_) timed_->has_failed = true;
   }
-  if (replies_now()) append_reply(output_, reply, protocol_);
+  if (!replies_now()) return;
+  data_.empty() ? append_reply(output_, reply, protocol_) : data_.push_own_reply(reply, protocol_);
 }
 
 void Session::refuse_command(ErrorKind kind, std::string text) {

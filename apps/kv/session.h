@@ -64,6 +64,8 @@ class Session {
   std::size_t missing_bytes() const { return parser_.missing(); }
   /// What to reserve for the replies to the call that advance returned.
   std::size_t reply_bytes_max() const;
+  /// Whether a batch may have commands on any keys.
+  bool shares_batches() const;
   bool wants_input() const;
   /// The client is to be left when the output has been sent.
   bool closing() const { return closing_; }
@@ -113,6 +115,7 @@ class Session {
   };
   struct Executing {
     Transaction transaction;
+    std::size_t reply_bytes;
   };
   struct Pulling {
     bool with_state;
@@ -195,6 +198,13 @@ class Session {
   bool replies_now() const { return replies_ == Replies::On; }
   void forget_skip();
   void end_command();
+
+  // What may join a batch, in session_batches.cc.
+  bool runs_ahead(const Judged& command) const;
+  bool batches_transactions() const;
+  bool defers(const Transaction& transaction) const;
+  ReplyEstimate estimate_replies(const Transaction& transaction) const;
+  Ask transaction_ask(Bytes method, bool reads, bool scalar_replies) const;
 
   // Commands that are answered at once, in session_commands.cc. They are pure
   // questions, and may stand in a transaction.

@@ -36,7 +36,7 @@ void Session::watch(Words words) {
   Bytes method = encode_words(unstamped, words, database_);
   words.erase(words.begin());
   asked_ = Versions{std::move(words)};
-  ask_ = Ask{port_call, encode_call(call_of(facts_, std::move(method), true))};
+  ask_ = transaction_ask(std::move(method), true, true);
 }
 
 void Session::on_answer(Versions& asked, const std::optional<ByteView>& value) {
@@ -95,15 +95,14 @@ void Session::ask_executing(Transaction transaction) {
   const std::vector<DatabaseCommand> commands = commands_of(transaction);
   if (watched.empty() && commands.empty()) return reply_executed(transaction, {});
   Bytes method = encode_exec(unstamped, watched, commands);
+  const ReplyEstimate replies = estimate_replies(transaction);
+  if (defers(transaction)) {
+    timed_.reset();  // The queue times it.
+    return data_.push_transaction(method, last_name_, replies, !replies_now());
+  }
   const bool reads = facts_.object.reads_only(method);
-  const bool scalar_replies = std::ranges::all_of(commands, [this](const DatabaseCommand& each) {
-    const CommandInfo* const info = facts_.commands.find(each.words->front());
-    return info != nullptr &&
-           reply_reservation(info->reply, each.words->size()) <= scalar_reply_bytes;
-  });
-  asked_ = Executing{std::move(transaction)};
-  ask_ = Ask{port_call, encode_call(call_of(facts_, std::move(method), reads))};
-  ask_->scalar_replies = scalar_replies;
+  asked_ = Executing{std::move(transaction), std::max(replies.bytes(), scalar_reply_bytes)};
+  ask_ = transaction_ask(std::move(method), reads, replies.is_scalar());
 }
 
 void Session::on_answer(Executing& asked, const std::optional<ByteView>& value) {

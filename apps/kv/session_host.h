@@ -69,7 +69,10 @@ struct PortFacts {
   Capabilities capabilities{backend, PARLEY_GUARANTEE_LOG};
   bool ordered_pipelines = true;
   bool closes_on_outage = false;
+  /// An object other than kv may have both commands, and yet refuse one inside the other.
+  bool batches_transactions = runs_exec_in_batch(commands);
 
+  static bool runs_exec_in_batch(const DataCommands& known);
   bool has_object() const { return !object_name.empty(); }
   /// Whether the object can hold the users, settings and subscriber counts of all nodes.
   bool has_shared_state() const {

@@ -32,7 +32,8 @@ constexpr auto full_backlog_time_max = std::chrono::seconds{2};
 constexpr auto overflowed_time_max = std::chrono::seconds{5};
 /// A partial request gets at least this much space, and must grow by half of it every second.
 constexpr std::size_t request_reservation_min = std::size_t{2} << 20;
-/// The prediction for a client that has not had a reply that could have been large.
+/// The prediction for a client that has not had a reply that could have been large. A batch
+/// needs none until it has ended early, because the object bounds the replies of each batch.
 constexpr std::size_t first_reply_bytes = std::size_t{512} << 10;
 /// A download keeps old data in memory, so it ends if its client reads nothing for this long.
 constexpr auto download_stall_max = std::chrono::seconds{60};
@@ -264,10 +265,11 @@ void Connection::submit_if_room() {
     replies_.cancel();
     expected_ = expected;
   }
+  const bool is_batched = ask_->batchable > 0 && !ask_->followed_large && session_.shares_batches();
+  const std::size_t predicted = likely_reply_bytes_.value_or(is_batched ? 0 : first_reply_bytes);
   // The budget may have grown since the reservation. A client that then asked for more would wait
   // behind others while it holds the space that they wait for.
-  const std::size_t transferred =
-      is_large ? expected_ : std::min(expected, likely_reply_bytes_.value_or(first_reply_bytes));
+  const std::size_t transferred = is_large ? expected_ : std::min(expected, predicted);
   if (expected_ == 0 || !transfer_.acquire(charged(transferred))) {
     if (!ask_waits_since_) ask_waits_since_ = SteadyClock::now();
     return;
