@@ -2,6 +2,7 @@
 #include "apps/kv/subscriptions.h"
 
 #include <algorithm>
+#include <optional>
 #include <utility>
 
 #include "apps/kv/command_words.h"
@@ -16,6 +17,26 @@ std::size_t subscription_bytes(const std::string& name) {
 
 std::size_t message_bytes(const Subscriptions::Message& message) {
   return sizeof(message) + message.channel.size() + message.payload.size();
+}
+
+/// These end the literal prefix of a pattern.
+constexpr std::string_view pattern_operators = "*?[\\";
+
+/// The least text above `start` with which a pattern that matches the channel can begin.
+/// Precondition: `start` is a prefix of the channel and one more character.
+std::optional<std::string> next_pattern_start(std::string_view start, std::string_view channel) {
+  for (; !start.empty(); start.remove_suffix(1)) {
+    const std::size_t last = start.size() - 1;
+    std::optional<unsigned char> least;
+    const std::string possible = std::string{pattern_operators}.append(channel.substr(last, 1));
+    for (const char next : possible) {
+      const auto byte = static_cast<unsigned char>(next);
+      if (byte > static_cast<unsigned char>(start[last]))
+        least = std::min(byte, least.value_or(byte));
+    }
+    if (least) return std::string{start.substr(0, last)} + static_cast<char>(*least);
+  }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -91,7 +112,8 @@ std::set<Subscriptions::Client> Subscriptions::clients_under(std::string_view pr
   }
   for (const auto& [pattern, subscribers] : topics_[patterns]) {
     const std::string_view start = std::string_view{pattern}.substr(0, prefix.size());
-    if (prefix.starts_with(start.substr(0, start.find_first_of("*?[\\")))) add(subscribers);
+    if (prefix.starts_with(start.substr(0, start.find_first_of(pattern_operators))))
+      add(subscribers);
   }
   return found;
 }
@@ -128,13 +150,27 @@ void Subscriptions::take_changes(std::size_t size, std::vector<std::string>& wor
   }
 }
 
+/// Skips each range of patterns whose literal prefixes differ from the channel.
 template <class Visit>
 void Subscriptions::for_each_match(std::string_view channel, Visit&& visit) {
   constexpr std::int64_t steps_per_pattern = 16;
-  for (const auto& [pattern, subscribers] : topics_[patterns]) {
+  for (auto at = topics_[patterns].begin(); at != topics_[patterns].end();) {
     steps_left_ -= steps_per_pattern;
     if (steps_left_ < 0) return;
-    if (matches(pattern, channel, steps_left_)) visit(pattern, subscribers);
+    const std::string_view pattern = at->first;
+    const auto common =
+        static_cast<std::size_t>(std::ranges::mismatch(pattern, channel).in1 - pattern.begin());
+    const std::string_view start = pattern.substr(0, common + 1);
+    if (common == pattern.size() ||
+        start.find_first_of(pattern_operators) != std::string_view::npos) {
+      if (matches(pattern, channel, steps_left_)) visit(at->first, at->second);
+      ++at;
+      continue;
+    }
+    steps_left_ -= std::ssize(start);
+    const std::optional<std::string> next = next_pattern_start(start, channel);
+    if (!next) return;
+    at = topics_[patterns].lower_bound(*next);
   }
 }
 

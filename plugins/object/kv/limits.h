@@ -24,6 +24,9 @@ inline constexpr std::uint32_t version_with_field_expiry = 5;
 inline constexpr std::uint32_t version_with_newer_options = 5;
 /// From this one on, a batch may contain transactions.
 inline constexpr std::uint32_t version_with_batched_transactions = 6;
+/// From this one on, a command is not charged for patterns, functions or expired fields that it
+/// does not use.
+inline constexpr std::uint32_t version_with_independent_costs = 6;
 
 inline constexpr std::size_t key_size_max = std::size_t{64} << 10;
 inline constexpr std::size_t value_size_max = std::size_t{512} << 10;

@@ -6,6 +6,8 @@
 
 #include "core/base/codec.h"
 #include "plugins/object/kv/limits.h"
+#include "plugins/object/kv/meter.h"
+#include "plugins/object/kv/server/patterns.h"
 
 namespace parley::kv::server {
 namespace {
@@ -34,10 +36,23 @@ struct CountName {
   std::string_view node;  ///< Empty if the key is malformed.
 };
 
-CountName count_name_of(const Entry& entry) {
-  Reader in{view_of(entry.key().substr(1))};
+CountName count_name_of(std::string_view key) {
+  Reader in{view_of(key.substr(1))};
   const CountName parts{in.text(), text_of(in.rest())};
   return in.ok() ? parts : CountName{};
+}
+
+constexpr std::uint64_t orders_per_prefix_size = hash_max + 1;
+
+std::uint64_t prefix_order(std::string_view prefix) {
+  return prefix.size() * orders_per_prefix_size + hash_of(prefix);
+}
+
+/// The order in Audience::patterns_; nullopt unless the entry is the count of a pattern.
+std::optional<std::uint64_t> pattern_order(std::string_view key) {
+  if (key.front() != static_cast<char>(Topic::Pattern)) return std::nullopt;
+  return prefix_order(
+      literal_prefix_of(count_name_of(key).name.substr(0, stored_pattern_size_max)));
 }
 
 }  // namespace
@@ -61,18 +76,26 @@ void Audience::forget(std::string_view node) {
   const Tree before = tree_;
   if (!tree_.erase(node_order, node_entry(node))) return;
   for (Tree::Cursor at = before.begin(); at; at.next()) {
-    if (!at->expires() && count_name_of(*at).node == node) tree_.erase(at.order(), at->key());
+    if (!at->expires() && count_name_of(at->key()).node == node) erase_count(at->key());
   }
 }
 
 void Audience::set_count(std::string_view node, Topic topic, std::string_view name,
                          std::uint64_t count) {
   const std::string key = topic_prefix(topic, name).append(node);
-  if (count == 0) {
-    tree_.erase(order_of(key), key);
-  } else {
-    tree_.put(order_of(key), EntryPointer::make(key, std::string_view{}, count));
-  }
+  if (count == 0) return erase_count(key);
+  const EntryPointer entry = EntryPointer::make(key, std::string_view{}, count);
+  tree_.put(order_of(key), entry);
+  index(entry);
+}
+
+void Audience::index(EntryPointer entry) {
+  if (const auto order = pattern_order(entry->key())) patterns_.put(*order, std::move(entry));
+}
+
+void Audience::erase_count(std::string_view key) {
+  if (const auto order = pattern_order(key)) patterns_.erase(*order, key);
+  tree_.erase(order_of(key), key);
 }
 
 /// Moves the cursor past the entries with that prefix.
@@ -97,11 +120,32 @@ void Audience::for_each(Topic topic, std::int64_t now_ms,
                         const std::function<bool(std::string_view, std::uint64_t)>& visit) const {
   const auto order = static_cast<std::uint64_t>(topic);
   for (Tree::Cursor at = tree_.lower_bound(order); at && at.order() == order;) {
-    const CountName parts = count_name_of(*at);
+    const CountName parts = count_name_of(at->key());
     const std::string_view prefix = at->key().substr(0, at->key().size() - parts.node.size());
     const std::uint64_t sum = sum_from(at, prefix, now_ms);
     if (sum > 0 && !visit(parts.name, sum)) return;
   }
+}
+
+std::uint64_t Audience::count_matching(std::string_view channel, std::int64_t now_ms,
+                                       std::uint64_t& steps) const {
+  std::uint64_t sum = 0;
+  for (Tree::Cursor at = patterns_.begin(); at;) {
+    const std::size_t size = at.order() / orders_per_prefix_size;
+    if (size > channel.size()) break;
+    const std::uint64_t order = prefix_order(channel.substr(0, size));
+    steps += 2 * cost::lookup + cost::of_bytes(size);
+    for (at = patterns_.lower_bound(order); at && at.order() == order;) {
+      steps += cost::lookup;
+      if (steps > matching_steps_max) return sum;
+      const CountName parts = count_name_of(at->key());
+      const std::string_view prefix = at->key().substr(0, at->key().size() - parts.node.size());
+      if (matches_pattern(parts.name, channel, steps)) sum += sum_from(at, prefix, now_ms);
+      while (at && at->key().starts_with(prefix)) at.next();
+    }
+    at = patterns_.lower_bound((size + 1) * orders_per_prefix_size);
+  }
+  return sum;
 }
 
 bool Audience::has_tracking_lease() const {
@@ -140,8 +184,10 @@ bool Audience::append(EntryPointer entry) {
   const std::uint64_t order = order_of(entry->key());
   const bool is_lease = order == node_order || entry->key() == tracking_entry;
   const bool is_valid = is_lease ? entry->deadline_ms() <= 2 * stamp_ms_max
-                                 : !entry->expires() && !count_name_of(*entry).node.empty();
-  return is_valid && tree_.append_sorted(order, std::move(entry));
+                                 : !entry->expires() && !count_name_of(entry->key()).node.empty();
+  if (!is_valid || !tree_.append_sorted(order, entry)) return false;
+  index(std::move(entry));
+  return true;
 }
 
 }  // namespace parley::kv::server

@@ -41,6 +41,10 @@ class Audience {
   /// Visits each name with that count, until `visit` returns false.
   void for_each(Topic topic, std::int64_t now_ms,
                 const std::function<bool(std::string_view, std::uint64_t)>& visit) const;
+  /// The subscribers of the patterns that match. It visits only those whose literal prefix does,
+  /// and counts its work as matches_pattern does.
+  std::uint64_t count_matching(std::string_view channel, std::int64_t now_ms,
+                               std::uint64_t& steps) const;
 
   bool tracks_keys() const { return !empty() && has_tracking_lease(); }
   void renew_tracking(std::int64_t now_ms);
@@ -56,9 +60,12 @@ class Audience {
 
  private:
   bool has_tracking_lease() const;
+  void index(EntryPointer entry);
+  void erase_count(std::string_view key);
   std::uint64_t sum_from(Tree::Cursor& at, std::string_view prefix, std::int64_t now_ms) const;
 
-  Tree tree_;  ///< The order of an entry is its first byte.
+  Tree tree_;      ///< The order of an entry is its first byte.
+  Tree patterns_;  ///< The counts of patterns again, by the size and hash of their literal prefix.
 };
 
 }  // namespace parley::kv::server

@@ -12,10 +12,15 @@ inline constexpr std::size_t stored_pattern_size_max = 1'024;
 /// The work of matching for one command.
 inline constexpr std::uint64_t matching_steps_max = std::uint64_t{1} << 24;
 
+/// What every text that matches the pattern begins with.
+inline std::string_view literal_prefix_of(std::string_view pattern) {
+  return pattern.substr(0, pattern.find_first_of("*?[\\"));
+}
+
 /// Adds its work to `steps`. Nothing matches once they exceed matching_steps_max.
 inline bool matches_pattern(std::string_view pattern, std::string_view text, std::uint64_t& steps) {
   if (steps > matching_steps_max) return false;
-  const std::string_view literal = pattern.substr(0, pattern.find_first_of("*?[\\"));
+  const std::string_view literal = literal_prefix_of(pattern);
   steps += 1 + literal.size() / 4;
   if (!text.starts_with(literal)) return false;
   pattern.remove_prefix(literal.size());

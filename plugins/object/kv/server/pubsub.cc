@@ -12,6 +12,11 @@ constexpr std::size_t node_name_size_max = 256;
 std::uint64_t pattern_receivers(Call& call, std::string_view channel) {
   std::uint64_t receivers = 0;
   std::uint64_t steps = 0;
+  if (call.state.cluster_version >= version_with_independent_costs) {
+    receivers = call.state.audience.count_matching(channel, call.keys.now_ms(), steps);
+    call.meter.record(steps);
+    return receivers;
+  }
   call.state.audience.for_each(Topic::Pattern, call.keys.now_ms(),
                                [&](std::string_view pattern, std::uint64_t count) {
                                  steps += cost::lookup;
