@@ -135,6 +135,9 @@ struct Moment {
   std::string_view origin{};        ///< Names the client, if it tracks keys.
   bool script_refused = false;      ///< A script exceeded a budget, which undoes its transaction.
   std::size_t batch_position = 0;   ///< Of the running command or transaction.
+  /// The words of the whole method. Empty in a script, whose reads are not logged.
+  std::span<const std::string_view> method{};
+  bool wants_tick = false;  ///< The method only reads, and must be repeated as a write.
 };
 
 /// A collection that a command reads.
@@ -214,6 +217,8 @@ class Keys {
   bool erase(std::string_view key);
   /// The same, with the notification `del`.
   bool erase_and_notify(std::string_view key);
+  /// Removes the expired fields of a hash.
+  void reclaim_fields(std::string_view key) { own(key); }
   /// Empties this database.
   void clear();
   void swap_with(std::size_t other_database);

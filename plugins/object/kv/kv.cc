@@ -142,9 +142,11 @@ Bytes KeyValues::run(const CommandView& command, script::Preparation* preparatio
                 .preparation = preparation,
                 .is_prepared = is_prepared,
                 .is_deferrable = is_deferrable && stamp + stopped_time_ms > state_.now_ms,
-                .meter = meter};
+                .meter = meter,
+                .method = command.words};
   CommandReply reply = run_command(state_, moment, command.words);
   if (moment.is_deferred) return {};
+  if (moment.wants_tick) return encode_command_reply(time_not_logged());
   if (moment.ahead_of_state && state_.now_ms < moment.now_ms) {
     if (only_reads(command.words, state_.cluster_version))
       return encode_command_reply(time_not_logged());

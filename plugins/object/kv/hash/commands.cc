@@ -28,6 +28,24 @@ void put_field(Call& call, const Entry* old, std::string_view value, std::string
   call.keys.edit<Hash>(call.words[1], event)->put(call.words[2], value, deadline_ms);
 }
 
+/// The hash of a read that would have to pass its expired fields. If there are many, they are
+/// removed first, so that later reads do not pay for them again. Only a logged method can do that.
+Found<Hash> hash_to_traverse(Call& call) {
+  constexpr std::size_t passed_fields_max = 256;
+  Moment& moment = call.moment;
+  const Found<Hash> hash = call.keys.find_as<Hash>(call.words[1]);
+  if (hash.value == nullptr || call.state.cluster_version < version_with_independent_costs ||
+      moment.method.empty() ||
+      hash.value->expired_count(call.keys.expired_to_ms()) <= passed_fields_max)
+    return hash;
+  moment.wants_tick = moment.wants_tick || only_reads(moment.method, call.state.cluster_version);
+  if (moment.wants_tick) return {};
+  call.meter.record(cost::insertion * hash.value->expired_count(call.keys.expired_to_ms()));
+  call.keys.begin_write();
+  call.keys.reclaim_fields(call.words[1]);
+  return call.keys.find_as<Hash>(call.words[1]);
+}
+
 Elements all_fields(Call& call, const Found<Hash>& hash) {
   if (hash.value == nullptr) return {};
   Elements fields = hash.value->in_order(call.meter);
@@ -38,7 +56,7 @@ Elements all_fields(Call& call, const Found<Hash>& hash) {
 }
 
 CommandReply list_fields(Call& call, Shown shown) {
-  const Found<Hash> hash = call.keys.find_as<Hash>(call.words[1]);
+  const Found<Hash> hash = hash_to_traverse(call);
   return hash.wrong_type ? wrong_type() : elements_reply(call, all_fields(call, hash), shown);
 }
 
@@ -142,7 +160,7 @@ CommandReply run_hvals(Call& call) {
 }
 
 CommandReply run_hgetall(Call& call) {
-  const Found<Hash> hash = call.keys.find_as<Hash>(call.words[1]);
+  const Found<Hash> hash = hash_to_traverse(call);
   if (hash.wrong_type) return wrong_type();
   const Elements fields = all_fields(call, hash);
   if (!take_room_for(call, fields, Shown::KeyAndValue)) return call.no_room();
@@ -157,7 +175,7 @@ CommandReply run_hgetall(Call& call) {
 CommandReply run_hrandfield(Call& call) {
   RandomChoice choice;
   if (Refusal refusal = choice.parse(call.words, "withvalues", Shown::KeyAndValue)) return *refusal;
-  const Found<Hash> hash = call.keys.find_as<Hash>(call.words[1]);
+  const Found<Hash> hash = hash_to_traverse(call);
   if (hash.wrong_type) return wrong_type();
   if (hash.value == nullptr) return choice.reply(call, nullptr);
   // A read must not change the hash, so it chooses from a copy without the expired fields.
@@ -172,7 +190,7 @@ CommandReply run_hrandfield(Call& call) {
 }
 
 CommandReply run_hscan(Call& call) {
-  const Found<Hash> hash = call.keys.find_as<Hash>(call.words[1]);
+  const Found<Hash> hash = hash_to_traverse(call);
   if (hash.value == nullptr) return scan_elements(call, {.wrong_type = hash.wrong_type});
   return scan_elements(
       call, {.by_hash = &hash.value->tree(),
