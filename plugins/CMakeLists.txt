@@ -104,6 +104,7 @@ parley_add_plugin(object lock
   object/lock/plugin.cc object/lock/lock.cc)
 target_sources(object_kv_objects PRIVATE
   object/kv/script/base_library.cc object/kv/script/bit_library.cc object/kv/script/conversions.cc
+  object/kv/script/callback_cache.cc
   object/kv/script/effects.cc object/kv/script/execution.cc object/kv/script/functions.cc
   object/kv/script/interpreter.cc object/kv/script/json_decoder.cc
   object/kv/script/json_library.cc object/kv/script/libraries.cc object/kv/script/meter.cc

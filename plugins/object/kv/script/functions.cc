@@ -345,8 +345,9 @@ CommandReply call_function(Execution& execution) {
   if (library.get() == nullptr) return error("Library not found");
   if (!parse_integer(words[2])) return error("Bad number of keys provided");
   if (auto wrong = check_key_count(words)) return *std::move(wrong);
+  const bool may_be_kept = execution.call().state.cluster_version >= version_with_independent_costs;
   return execution.invoke({stored.sha, Source{library->value()}.body, stored.function.name,
-                           acts_as_version_4(execution)},
+                           acts_as_version_4(execution), may_be_kept},
                           stored.function.flags);
 }
 

@@ -7,6 +7,7 @@
 
 #include "core/base/assert.h"
 #include "core/base/digest.h"
+#include "plugins/object/kv/script/callback_cache.h"
 #include "plugins/object/kv/script/libraries.h"
 #include "plugins/object/kv/script/redis_library.h"
 #include "plugins/object/kv/script/string_list.h"
@@ -14,8 +15,11 @@
 namespace parley::kv::script {
 namespace {
 
-/// Between scripts, a state that holds more is collected, and replaced if half of it remains.
-constexpr std::size_t idle_bytes_max = std::size_t{16} << 20;
+/// What a state may hold between scripts. It grows with the node, as the scripts in the store do.
+std::size_t idle_bytes_max(const Budget& budget) {
+  return std::clamp(budget.memory / 4, std::size_t{16} << 20, memory_max / 4);
+}
+
 constexpr std::size_t error_size_max = std::size_t{64} << 10;
 
 int refuse_unknown_global(lua_State* lua) {
@@ -63,11 +67,7 @@ class Interpreter::Impl {
                                           Budget& budget);
   CommandReply run(const Invocation& invocation, Budget& budget);
   /// Returns false if the state is still too large to keep.
-  bool shrink() {
-    if (meter_.bytes() <= idle_bytes_max) return true;
-    protect([this] { lua_gc(lua_, LUA_GCCOLLECT, 0); });
-    return meter_.bytes() <= idle_bytes_max / 2;
-  }
+  bool shrink(std::size_t bytes_max);
 
  private:
   template <class Work>
@@ -81,6 +81,9 @@ class Interpreter::Impl {
     return ok;
   }
   void open_libraries();
+  /// Pushes the callback of a function, or returns the error.
+  std::optional<CommandReply> push_callback(const Script& script, Budget& budget);
+  void evict_half();
   /// Removes what the previous script left behind.
   void reset(std::uint64_t seed);
   /// Pops the two values on top of the stack into KEYS and ARGV.
@@ -90,6 +93,7 @@ class Interpreter::Impl {
   Meter meter_;
   LibraryState libraries_;
   RedisState redis_;
+  CallbackCache callbacks_;
   std::string error_position_;
   lua_State* lua_;
   // References in the registry.
@@ -214,15 +218,66 @@ std::optional<CommandReply> Interpreter::Impl::run_library(const Script& library
   return std::nullopt;
 }
 
+std::optional<CommandReply> Interpreter::Impl::push_callback(const Script& script, Budget& budget) {
+  const std::string name = std::string{script.sha}.append(script.function);
+  // Whether it runs or not, the library of a kept callback counts against the limit of the call,
+  // and not towards the end of the batch.
+  if (const auto* const kept = script.may_be_kept ? callbacks_.push(lua_, name) : nullptr) {
+    reset(0);
+    libraries_ = kept->state;
+    budget.allocation_steps += kept->steps;
+    lua_pushnil(lua_);
+    lua_pushnil(lua_);
+    set_keys_and_arguments();
+  } else {
+    const std::uint64_t steps = budget.steps;
+    std::vector<Function> functions;
+    if (auto refusal = run_library(script, functions, budget)) return refusal;
+    lua_getfield(lua_, -1, lower_case(script.function).c_str());
+    if (!script.may_be_kept || !callbacks_.keep(lua_, name, {budget.steps - steps, libraries_}))
+      return std::nullopt;
+    budget.allocation_steps += std::exchange(budget.steps, steps) - steps;
+  }
+  meter_.switch_to(lua_);  // Restarts the count of instructions.
+  charge(lua_, 0);
+  return std::nullopt;
+}
+
+/// The table is in the order of hashes. Unlike evicting by age, this keeps some of the scripts of a
+/// client that cycles through more than fit.
+void Interpreter::Impl::evict_half() {
+  callbacks_.clear(lua_);
+  lua_rawgeti(lua_, LUA_REGISTRYINDEX, functions_);
+  lua_pushnil(lua_);
+  for (bool evicts = true; lua_next(lua_, -2) != 0; evicts = !evicts) {
+    lua_pop(lua_, 1);
+    if (!evicts) continue;
+    lua_pushvalue(lua_, -1);
+    lua_pushnil(lua_);
+    lua_rawset(lua_, -4);
+  }
+}
+
+bool Interpreter::Impl::shrink(std::size_t bytes_max) {
+  const auto bytes = [this] { return meter_.bytes() + callbacks_.bytes(); };
+  if (bytes() <= bytes_max) return true;
+  const std::size_t kept_max = bytes_max / 4 * 3;
+  protect([&] {
+    lua_gc(lua_, LUA_GCCOLLECT, 0);
+    if (bytes() <= kept_max) return;
+    evict_half();
+    lua_gc(lua_, LUA_GCCOLLECT, 0);
+  });
+  return bytes() <= kept_max;
+}
+
 CommandReply Interpreter::Impl::run(const Invocation& invocation, Budget& budget) {
   const Script& script = invocation.script;
   const bool is_function = !script.function.empty();
   lua_rawgeti(lua_, LUA_REGISTRYINDEX, handler_);
   const int handler = lua_gettop(lua_);
   if (is_function) {
-    std::vector<Function> functions;
-    if (auto refusal = run_library(script, functions, budget)) return *std::move(refusal);
-    lua_getfield(lua_, -1, lower_case(script.function).c_str());
+    if (auto refusal = push_callback(script, budget)) return *std::move(refusal);
     libraries_.random = invocation.seed;
   } else {
     reset(invocation.seed);
@@ -249,7 +304,7 @@ void Interpreter::with_state(Budget& budget, Work&& work) {
   if (impl_ == nullptr) impl_ = std::make_unique<Impl>();
   impl_->metered(budget, work);
   // An exceeded budget interrupts Lua at any allocation, so the state is not used again.
-  if (budget.is_exceeded() || !impl_->shrink()) impl_.reset();
+  if (budget.is_exceeded() || !impl_->shrink(idle_bytes_max(budget))) impl_.reset();
 }
 
 std::optional<CommandReply> Interpreter::compile(const Script& script, Budget& budget) {

@@ -34,6 +34,8 @@ struct Script {
   std::string_view function{};
   /// Of a library: `redis.register_function` fails with the texts of cluster version 4.
   bool has_earlier_errors = false;
+  /// Of a function: its callback may be kept, which changes where a batch ends.
+  bool may_be_kept = false;
 };
 
 /// What a script or a function declares about itself.
@@ -93,7 +95,7 @@ class Interpreter {
   /// Runs a library to learn its functions. Returns the error if that fails.
   std::optional<CommandReply> load_library(const Script& library, std::vector<Function>& functions,
                                            Budget& budget);
-  /// A library runs again before each call of its function, so its variables keep nothing.
+  /// A function finds the variables of its library as if that had just run.
   CommandReply run(const Invocation& invocation, Budget& budget);
 
  private:

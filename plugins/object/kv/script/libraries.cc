@@ -101,9 +101,15 @@ void make_read_only(lua_State* lua) {
   lua_replace(lua, table);
 }
 
+bool is_read_only(lua_State* lua, int index) {
+  if (!push_behind(lua, index)) return false;
+  lua_pop(lua, 1);
+  return true;
+}
+
 void check_writable(lua_State* lua, int index) {
   luaL_checktype(lua, index, LUA_TTABLE);
-  if (!push_behind(lua, index)) return;
+  if (!is_read_only(lua, index)) return;
   lua_pushliteral(lua, "Attempt to modify a readonly table");
   raise_top(lua);
 }

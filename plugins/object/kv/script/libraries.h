@@ -52,6 +52,7 @@ int charging_arguments(lua_State* lua);
 
 /// Replaces the table on top of the stack with an empty one that reads from it and refuses writes.
 void make_read_only(lua_State* lua);
+bool is_read_only(lua_State* lua, int index);
 /// Raises an error unless the argument is a table that scripts may change.
 void check_writable(lua_State* lua, int index);
 /// Replaces a read-only table at this index with the table behind it, which must not be returned.
