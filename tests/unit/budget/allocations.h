@@ -8,6 +8,7 @@
 
 inline std::size_t allocated_now = 0;
 inline std::size_t allocated_peak = 0;
+inline std::size_t allocated_total = 0;
 
 /// The most that `run` holds at one time, beyond what was allocated before it.
 template <class Run>

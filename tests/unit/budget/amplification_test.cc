@@ -20,6 +20,7 @@ void* operator new(std::size_t size) {
   void* const block = std::malloc(size);
   if (block == nullptr) std::abort();
   allocated_now += malloc_usable_size(block);
+  allocated_total += size;
   if (allocated_now > allocated_peak) allocated_peak = allocated_now;
   return block;
 }

@@ -131,6 +131,7 @@ class FakeObject final : public Object {
 class CountingHost final : public SessionHost {
  public:
   std::uint64_t wall_clock_ms() override { return clock_ms; }
+  std::uint32_t cluster_version() override { return version; }
   PortStatus status() override {
     return {.unready_because = {},
             .object = {.members = {"r1", "r2"},
@@ -146,6 +147,7 @@ class CountingHost final : public SessionHost {
   void count_error(ErrorKind kind) override { ++errors[kind]; }
 
   std::uint64_t clock_ms = 1'000;
+  std::uint32_t version = cluster_version_supported;
   std::map<std::pair<bool, std::size_t>, int> commands;
   std::map<ErrorKind, int> errors;
 };
