@@ -3,9 +3,11 @@
 // Times every command of the store on data of one and of ten times a size, and lists those whose
 // time grows faster than Redis documents. Each command runs on a copy that shares all data, as it
 // does during a snapshot, in a transaction or in a script. The time to free data is not included.
+// It also varies the bystanders of an operation, such as blocked clients and patterns.
 #include <cstdio>
 #include <ctime>
 
+#include "tests/unit/budget/bystanders.h"
 #include "tests/unit/budget/command_examples.h"
 
 // By default jemalloc unmaps blocks of 8 MiB at once, so only the larger size would pay page
@@ -49,23 +51,43 @@ double microseconds_of(Store& store, std::string_view example, bool is_linear) {
   return least;
 }
 
+double microseconds_beside(const BystanderCase& example, std::size_t count) {
+  BystanderStore store{example, count};
+  double least = HUGE_VAL;
+  for (int run = 0; run < 50; ++run) {
+    const double start = processor_microseconds();
+    const CommandReply reply = store.operate().last_reply;
+    least = std::min(least, processor_microseconds() - start);
+    if (print_reply(reply) != example.last_reply) return NAN;
+  }
+  return least;
+}
+
 void report(std::size_t size) {
   Store small{size};
   Store large{10 * size};
   Line listed;
-  const auto compare = [&](const std::string& example, bool is_linear) {
-    const double once = microseconds_of(small, example, is_linear);
-    const double tenfold = microseconds_of(large, example, is_linear);
+  const auto add_row = [&](const std::string& example, bool is_linear, double once,
+                           double tenfold) {
     std::printf("%-9s %10.2f %10.2f %6.1f  %s\n", is_linear ? "linear" : "constant", once, tenfold,
                 tenfold / once, example.c_str());
     const bool is_within = tenfold / once <= (is_linear ? linear_ratio_max : constant_ratio_max);
     if (!is_within) listed.push_back(example);
   };
+  const auto compare = [&](const std::string& example, bool is_linear) {
+    const double once = microseconds_of(small, example, is_linear);
+    add_row(example, is_linear, once, microseconds_of(large, example, is_linear));
+  };
   std::printf("%-9s %10s %10s %6s  %s\n", "in Redis", "1x (us)", "10x (us)", "ratio", "command");
   for (const std::string_view example : constant) compare(std::string{example}, false);
   for (const std::string_view example : linear) compare(std::string{example}, true);
+  for (const BystanderCase& example : bystander_cases) {
+    const double once = microseconds_beside(example, size / 10);
+    add_row(std::string{"bystanders: "} + example.name, false, once,
+            microseconds_beside(example, size));
+  }
   std::printf("\n%zu of %zu failed or grew faster than in Redis\n", listed.size(),
-              std::size(constant) + std::size(linear));
+              std::size(constant) + std::size(linear) + std::size(bystander_cases));
   for (const std::string& example : listed) std::printf("  %s\n", example.c_str());
 }
 
