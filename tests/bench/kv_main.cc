@@ -29,9 +29,9 @@ constexpr const char* usage =
     "                [--previous FOLDER] [--rate N[,N...]]\n"
     "                [--profile cloud] [--sync MS] [--delay MS]\n"
     "parts:   peers latency background targets throughput overhead idle memory recovery\n"
-    "         failover timeline catch_up byzantine ado backup backends\n"
+    "         failover timeline catch_up byzantine ado backup backends applications footprint\n"
     "systems: etcd redis multi_paxos chain primary_backup vertical_paxos caspaxos\n"
-    "         redis_replicated valkey_replicated floor (in the parts peers and latency)\n"
+    "         redis_replicated valkey_replicated floor (in the comparisons with peers)\n"
     "         pbft hotstuff (in the parts byzantine and backends) multi_paxos.mommie (in "
     "backends)\n";
 
@@ -41,22 +41,25 @@ struct Part {
   std::string (*plot)(const json& rows, const json& machine) = nullptr;
   const char* picture = nullptr;
 };
-constexpr Part parts[] = {{"peers", measure_peers},
-                          {"latency", measure_latency, plot_latency, "latency.svg"},
-                          {"background", measure_background},
-                          {"targets", measure_targets},
-                          {"throughput", measure_throughput, plot_throughput, "kv.svg"},
-                          {"overhead", measure_overhead},
-                          {"idle", measure_idle},
-                          {"memory", measure_memory},
-                          {"recovery", measure_recovery},
-                          {"failover", measure_failover},
-                          {"timeline", measure_timeline, plot_timeline, "failover.svg"},
-                          {"catch_up", measure_catch_up},
-                          {"byzantine", measure_byzantine},
-                          {"ado", measure_ado},
-                          {"backup", measure_backup},
-                          {"backends", measure_backends, plot_throughput, "backends.svg"}};
+constexpr Part parts[] = {
+    {"peers", measure_peers},
+    {"applications", measure_applications, plot_applications, "applications.svg"},
+    {"latency", measure_latency, plot_latency, "latency.svg"},
+    {"background", measure_background},
+    {"targets", measure_targets},
+    {"throughput", measure_throughput, plot_throughput, "kv.svg"},
+    {"overhead", measure_overhead},
+    {"idle", measure_idle},
+    {"memory", measure_memory},
+    {"footprint", measure_footprint},
+    {"recovery", measure_recovery},
+    {"failover", measure_failover},
+    {"timeline", measure_timeline, plot_timeline, "failover.svg"},
+    {"catch_up", measure_catch_up},
+    {"byzantine", measure_byzantine},
+    {"ado", measure_ado},
+    {"backup", measure_backup},
+    {"backends", measure_backends, plot_throughput, "backends.svg"}};
 
 constexpr Profile cloud_profile{.sync = std::chrono::milliseconds{2},
                                 .delay = std::chrono::milliseconds{1}};
@@ -137,6 +140,7 @@ bool select_parts(Setting& setting) {
   if (setting.rates.empty()) {
     if (setting.previous.empty() && !setting.profile.is_set()) return true;
     able.insert("peers");
+    if (!setting.only.empty()) able.insert("applications");
   }
   if (setting.only.empty()) setting.only = able;
   return std::ranges::includes(able, setting.only);
@@ -257,7 +261,7 @@ int main(int argc, char** argv) {
   if (!bench::select_parts(setting)) {
     fmt::print(stderr,
                "bench_kv: --rate applies only to the part latency; --previous, --profile, --sync "
-               "and --delay only to peers and latency\n");
+               "and --delay only to peers, applications and latency\n");
     return bench::exit_usage;
   }
   return bench::run(std::move(setting));

@@ -83,7 +83,7 @@ class Generator {
 
  private:
   void open(Client& client, std::size_t index, const std::string& address,
-            std::unique_ptr<Protocol> (*protocol)()) {
+            const std::function<std::unique_ptr<Protocol>()>& protocol) {
     client.fd = open_socket(address, SocketEnd::Connect);
     if (client.fd < 0) {
       measured_.error = "cannot connect to " + address + ": " + std::strerror(errno);

@@ -54,7 +54,7 @@ struct Workload {
 /// "127.0.0.1:port"s, used by the clients in turn, and what is spoken there.
 struct Target {
   std::vector<std::string> addresses;
-  std::unique_ptr<Protocol> (*protocol)() = nullptr;
+  std::function<std::unique_ptr<Protocol>()> protocol{};
 };
 
 /// The 16-byte name of a key.

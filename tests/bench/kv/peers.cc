@@ -1,15 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Parley beside the systems that a user would choose instead: the peak throughput of four
-// workloads, and the latency of writes at fixed rates. All systems run side by side and take turns
-// under each load. Every other round reverses their order, which cancels a steady drift.
+// Parley beside the systems that a user would choose instead: the peak throughput of SET, GET
+// and applications, and the latency of writes at fixed rates. All systems run side by side and take
+// turns under each load. Every other round reverses their order, which cancels a steady drift.
+#include <sys/resource.h>
+
 #include <array>
 #include <map>
 #include <span>
 
+#include "tests/bench/kv/application.h"
 #include "tests/bench/kv/rounds.h"
 #include "tests/bench/kv/setting.h"
-#include "tests/support/directories.h"
 
 namespace parley::bench::peers {
 namespace {
@@ -62,7 +64,8 @@ class Comparison {
     if (setting.wants_system("etcd")) add_etcd();
     if (setting.wants_system("redis")) {
       RedisOptions options{.profile = setting.profile};
-      if (std::filesystem::exists(server("redis"))) options.program = server("redis");
+      if (std::filesystem::exists(current_server("redis")))
+        options.program = current_server("redis");
       add({"Redis alone", make_redis(folder(), options)});
     }
     if (setting.wants_system("floor")) {
@@ -78,15 +81,19 @@ class Comparison {
   const std::vector<Peer>& peers() const { return peers_; }
 
   /// Measures each point of each peer once per round. `load_of` may leave a point out.
+  /// `target_of`, if it is given, prepares each measurement, and may set the peer's error.
   void alternate(std::size_t points,
-                 const std::function<std::optional<Workload>(const Peer&, std::size_t)>& load_of) {
+                 const std::function<std::optional<Workload>(const Peer&, std::size_t)>& load_of,
+                 const std::function<Target(Peer&, std::size_t)>& target_of = {}) {
     for (int round = 0; round < setting_.rounds; ++round) {
       fmt::print(stderr, "round {} of {}\n", round + 1, setting_.rounds);
       for (std::size_t point = 0; point < points; ++point) {
         for (std::size_t i = 0; i < peers_.size(); ++i) {
           Peer& peer = peers_[round % 2 == 0 ? i : peers_.size() - 1 - i];
           if (!peer.error.empty()) continue;
-          if (const auto workload = load_of(peer, point)) measure(peer, point, *workload);
+          const std::optional<Workload> workload = load_of(peer, point);
+          const Target target = workload && target_of ? target_of(peer, point) : peer.target;
+          if (workload && peer.error.empty()) measure(peer, point, target, *workload);
         }
       }
     }
@@ -121,9 +128,6 @@ class Comparison {
   }
 
  private:
-  static std::string server(const char* product) {
-    return fmt::format("{0}/current_servers/{1}/bin/{1}-server", build_root(), product);
-  }
   std::filesystem::path folder() const {
     return setting_.data / fmt::format("peer{}", peers_.size());
   }
@@ -136,8 +140,8 @@ class Comparison {
 
   void add_replicated(const char* name, const char* product) {
     if (!setting_.wants_system(fmt::format("{}_replicated", product))) return;
-    if (std::filesystem::exists(server(product))) {
-      return add({name, make_redis(folder(), {server(product), true, setting_.profile})});
+    if (std::filesystem::exists(current_server(product))) {
+      return add({name, make_redis(folder(), {current_server(product), true, setting_.profile})});
     }
     skipped_.push_back(fmt::format("{}: ./dev needs micromamba to install it", name));
   }
@@ -163,11 +167,11 @@ class Comparison {
     peer.system->await_background_work();
   }
 
-  void measure(Peer& peer, std::size_t point, Workload workload) const {
+  void measure(Peer& peer, std::size_t point, const Target& target, Workload workload) const {
     workload.duration = setting_.duration;
     workload.warm_up = std::min(setting_.warm_up, setting_.duration / 5);
     const double before = peer.cpu_seconds();
-    const Measured measured = run_load(peer.target, workload);
+    const Measured measured = run_load(target, workload);
     const double cores =
         (peer.cpu_seconds() - before) / (workload.warm_up.count() + measured.seconds);
     peer.system->await_background_work();
@@ -259,6 +263,79 @@ json compare_latencies(const Setting& setting) {
   return comparison.report(std::vector<std::string>(points, "SET at a fixed rate"));
 }
 
+/// Runs the application's setup, and returns where its clients connect.
+Target prepare(Peer& peer, const Application& application) {
+  const System& system = *peer.system;
+  const std::string& leader = peer.target.addresses.front();
+  const std::optional<std::string> sha = send_packet(leader, application.setup);
+  if (!sha) peer.error = "the setup of '" + application.name + "' failed";
+  const bool is_parley = dynamic_cast<const Parley*>(&system) != nullptr;
+  Target target = peer.target;
+  if (is_parley && application.nodes == Application::Nodes::All) target = system.everywhere();
+  if (is_parley && application.nodes == Application::Nodes::Follower)
+    target = system.at((system.node_at(leader) + 1) % system.nodes());
+  target.protocol = [&application, sha, is_parley] {
+    return make_application_protocol(application, sha.value_or(""), !is_parley);
+  };
+  return target;
+}
+
+/// Prints and returns the ratios of Parley to one peer.
+json report_ratios(const Peer& parley, const Peer& peer, const std::vector<std::string>& labels) {
+  fmt::print(
+      "\n| Compared with: {} | Parley per second | Peer per second | Ratio | Ratio of CPU per "
+      "operation |\n|---|--:|--:|--:|--:|\n",
+      peer.name);
+  json rows = json::array();
+  double logarithms = 0;
+  for (std::size_t i = 0; i < labels.size(); ++i) {
+    const std::vector<double> ours = parley.values(i, "per_second");
+    const std::vector<double> theirs = peer.values(i, "per_second");
+    const std::vector<double> rates = quotients(ours, theirs);
+    const std::vector<double> cpu = quotients(parley.values(i, "cpu_us"), peer.values(i, "cpu_us"));
+    fmt::print("| {} | {} | {} | {} | {} |\n", labels[i], figure_text(median(ours)),
+               figure_text(median(theirs)), spread_text(rates), spread_text(cpu));
+    rows.push_back(
+        {{"workload", labels[i]}, {"per_second", summary(rates)}, {"cpu", summary(cpu)}});
+    logarithms += std::log(median(rates));
+  }
+  const double mean = std::exp(logarithms / static_cast<double>(labels.size()));
+  fmt::print("| Geometric mean | | | {:.2f} | |\n", mean);
+  return {{"peer", peer.name}, {"rows", rows}, {"geometric_mean", mean}};
+}
+
+json compare_applications(const Setting& given) {
+  // The usual limit is too low for the largest queue's workers.
+  if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) {
+    files.rlim_cur = files.rlim_max;
+    ::setrlimit(RLIMIT_NOFILE, &files);
+  }
+  Setting setting = given;
+  setting.systems = {"multi_paxos"};
+  for (const char* name : {"redis_replicated", "valkey_replicated"}) {
+    if (given.wants_system(name)) setting.systems.insert(name);
+  }
+  const std::vector<Application> all = applications();
+  Comparison comparison{setting};
+  comparison.alternate(
+      all.size(),
+      [&](const Peer&, std::size_t i) {
+        return Workload{
+            .clients = all[i].clients, .pipeline = all[i].pipeline, .keys = all[i].keys};
+      },
+      [&](Peer& peer, std::size_t i) { return prepare(peer, all[i]); });
+  std::vector<std::string> labels(all.size());
+  std::ranges::transform(all, labels.begin(), &Application::name);
+  json out = comparison.report(labels);
+  out["ratios"] = json::array();
+  const std::span<const Peer> peers = comparison.peers();
+  for (const Peer& peer : peers.subspan(1)) {
+    if (peers[0].error.empty() && peer.error.empty())
+      out["ratios"].push_back(report_ratios(peers[0], peer, labels));
+  }
+  return out;
+}
+
 }  // namespace
 }  // namespace parley::bench::peers
 
@@ -266,6 +343,10 @@ namespace parley::bench {
 
 nlohmann::json measure_peers(const Setting& setting) {
   return peers::compare_peaks(setting);
+}
+
+nlohmann::json measure_applications(const Setting& setting) {
+  return peers::compare_applications(setting);
 }
 
 nlohmann::json measure_latency(const Setting& setting) {

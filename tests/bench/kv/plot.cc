@@ -3,6 +3,8 @@
 // The plots of the parts that have one.
 #include <fmt/format.h>
 
+#include <algorithm>
+#include <cmath>
 #include <nlohmann/json.hpp>
 
 #include "tests/bench/chart.h"
@@ -33,6 +35,40 @@ std::string hardware_text(const json& machine) {
 }
 
 }  // namespace
+
+/// One bar for each workload and peer, on a logarithmic axis around the ratio 1.
+std::string plot_applications(const json& applications, const json& machine) {
+  constexpr int row_height = 20;
+  const auto x_of = [](double ratio) { return 480 + 75 * std::clamp(std::log2(ratio), -3.0, 3.0); };
+  std::string body;
+  int y = 0;
+  const auto add_line = [&](const std::string& text, const char* weight) {
+    y += row_height;
+    body += fmt::format("<text x='10' y='{}' font-weight='{}'>{}</text>\n", y + 4, weight, text);
+  };
+  for (const json& peer : applications.at("ratios")) {
+    add_line("Operations per second: Parley divided by " + peer.at("peer").get<std::string>(),
+             "bold");
+    for (const json& row : peer.at("rows")) {
+      const json& value = row.at("per_second");
+      const double ratio = value.at("median");
+      add_line(row.at("workload"), "normal");
+      body += fmt::format(
+          "<path d='M{1:.1f} {0}H{2:.1f}' stroke='{3}' stroke-width='14'/>"
+          "<path d='M{4:.1f} {0}H{5:.1f}M{1:.1f} {0}m0 -10v20' stroke='black'/>"
+          "<text x='720' y='{0}' dy='4'>{6:.2f}</text>\n",
+          y, x_of(1), x_of(ratio), ratio < 1 ? "#e69f00" : "#56b4e9", x_of(value.at("min")),
+          x_of(value.at("max")), ratio);
+    }
+    y += row_height;
+  }
+  add_line(hardware_text(machine) + ". Logarithmic scale; whiskers span the rounds.", "normal");
+  return fmt::format(
+      "<svg xmlns='http://www.w3.org/2000/svg' width='770' height='{}' font-family='sans-serif' "
+      "font-size='12'>\n"
+      "<rect width='100%' height='100%' fill='white'/>\n{}</svg>\n",
+      y + row_height, body);
+}
 
 std::string plot_latency(const json& latency, const json& machine) {
   const auto panel_for = [&](const char* title, const char* figure) {

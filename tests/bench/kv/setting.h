@@ -26,8 +26,8 @@ struct Setting {
   Seconds warm_up{0.5};
   Seconds duration{2};
   int rounds = 3;
-  std::uint64_t keys = 1'000'000;  ///< Of the parts targets, memory and catch_up.
-  // Only the parts peers and latency use the following.
+  std::uint64_t keys = 1'000'000;  ///< Of the parts targets, memory, footprint and catch_up.
+  // Only the parts peers, applications and latency use the following.
   std::filesystem::path previous{};  ///< Another build of Parley to compare with.
   Profile profile{};
   std::vector<double> rates{};  ///< Writes per second. Empty: shares of each system's peak.
@@ -47,6 +47,8 @@ struct Setting {
 /// Each part prints its rows, and answers them for the JSON file. A part that
 /// cannot be measured says why in its rows and goes on.
 nlohmann::json measure_peers(const Setting& setting);
+nlohmann::json measure_applications(const Setting& setting);
+nlohmann::json measure_footprint(const Setting& setting);
 nlohmann::json measure_latency(const Setting& setting);
 nlohmann::json measure_background(const Setting& setting);
 nlohmann::json measure_timeline(const Setting& setting);
@@ -65,6 +67,7 @@ nlohmann::json measure_ado(const Setting& setting);
 
 /// A picture of the rows of measure_throughput or measure_backends.
 std::string plot_throughput(const nlohmann::json& throughput, const nlohmann::json& machine);
+std::string plot_applications(const nlohmann::json& applications, const nlohmann::json& machine);
 std::string plot_latency(const nlohmann::json& latency, const nlohmann::json& machine);
 std::string plot_timeline(const nlohmann::json& timeline, const nlohmann::json& machine);
 

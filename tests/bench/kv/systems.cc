@@ -101,7 +101,7 @@ std::optional<std::string> System::start() {
 }
 
 void System::start_node(std::size_t node) {
-  std::vector<std::string> environment;
+  std::vector<std::string> environment = environment_;
   if (profile_.sync.count() > 0) {
     environment.push_back("LD_PRELOAD=" + build_root() + "/bench/libslow_sync.so");
     environment.push_back("PARLEY_BENCH_SYNC_US=" + std::to_string(profile_.sync.count()));
@@ -386,6 +386,10 @@ class Floor final : public FixedLeader {
 };
 
 }  // namespace
+
+std::string current_server(const char* product) {
+  return fmt::format("{0}/current_servers/{1}/bin/{1}-server", build_root(), product);
+}
 
 std::unique_ptr<System> make_etcd_cluster(const std::filesystem::path& directory) {
   return std::make_unique<EtcdCluster>(directory);

@@ -41,6 +41,8 @@ class System {
   /// Returns when the system does no more work that the last load has caused.
   virtual void await_background_work() const {}
 
+  /// Further variables, as NAME=VALUE, for the nodes that start from now on.
+  void set_environment(std::vector<std::string> variables) { environment_ = std::move(variables); }
   /// Effect: every node runs and a put was answered. An error says what a log says.
   std::optional<std::string> start();
   void start_node(std::size_t node);
@@ -75,6 +77,7 @@ class System {
 
   MakeProtocol protocol_;
   Profile profile_;
+  std::vector<std::string> environment_;
   std::vector<std::vector<std::string>> relay_commands_;
   std::vector<Child> relays_;
   std::vector<Child> children_;
@@ -134,6 +137,9 @@ struct RedisOptions {
   bool is_replicated = false;
   Profile profile{};
 };
+
+/// Where ./dev installs the current release of "redis" or "valkey".
+std::string current_server(const char* product);
 
 std::unique_ptr<System> make_etcd_cluster(const std::filesystem::path& directory);
 std::unique_ptr<System> make_redis(const std::filesystem::path& directory,
