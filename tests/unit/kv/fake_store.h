@@ -120,9 +120,12 @@ class FakeObject final : public Object {
       }
     }
     Array replies;
-    const std::size_t room = words[0] == "PARLEY.BATCH" ? batch_room : words.size();
+    std::size_t bytes = 0;
     for_each_joined(words, [&](const Words& each) {
-      if (replies.size() < room) replies.push_back(run(each));
+      const bool is_full = replies.size() >= batch_room || bytes >= batch_reply_bytes;
+      if (is_full && words[0] == "PARLEY.BATCH") return;
+      replies.push_back(run(each));
+      if (const auto* text = std::get_if<std::string>(&replies.back().value)) bytes += text->size();
     });
     return {std::move(replies)};
   }

@@ -215,7 +215,7 @@ TEST_F(SessionTest, OutputAndInputAreBounded) {
     const std::optional<Ask> ask = client.session.advance();
     if (ask) {
       client.serve(*ask);
-    } else if (client.session.output().empty()) {
+    } else if (client.session.output().empty() && !client.session.pauses()) {
       break;
     } else {
       most = std::max(most, client.session.output().size());
