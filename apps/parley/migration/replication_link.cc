@@ -16,6 +16,10 @@ constexpr int snapshot_attempts_max = 3;
 /// Beyond this, the server has to buffer its writes.
 constexpr std::size_t replication_queue_max = std::size_t{512} << 20;
 
+bool is_shutting_down(const CommandReply& info) {
+  return !info_field(info, "shutdown_in_milliseconds").empty();
+}
+
 }  // namespace
 
 ReplicationLink::ReplicationLink(RedisAddress server, std::uint64_t snapshot_size_max)
@@ -83,6 +87,8 @@ std::string ReplicationLink::check_history(RedisConnection& server) const {
   const CommandReply info = server.require({"INFO"});
   if (info_field(info, "loading") == "1")
     server.fail(ErrorCode::Unavailable, "it is loading its data");
+  if (is_shutting_down(info) && StreamPosition::of(info).offset <= offset_)
+    server.fail(ErrorCode::Unavailable, "it is shutting down");
   if (const std::string why = staleness_of(info); !why.empty())
     server.fail(ErrorCode::Unavailable, why);
   std::string history = StreamPosition::of(info).history;
@@ -146,16 +152,36 @@ void ReplicationLink::receive_snapshot(RedisConnection& server, std::string hist
   push(EventKind::Writes, std::move(writes));
 }
 
+/// SHUTDOWN waits for every connected replica that has not acknowledged all writes. This link never
+/// does, so it leaves once it has them. Returns whether it must look again.
+bool ReplicationLink::leave_for_shutdown(RedisConnection& server) const {
+  const CommandReply info = RedisConnection{server_, &is_stopping_}.require({"INFO"});
+  if (!is_shutting_down(info)) return false;
+  if (StreamPosition::of(info).offset <= offset_)
+    server.fail(ErrorCode::Unavailable, "it is shutting down");
+  return true;
+}
+
 void ReplicationLink::receive_writes(RedisConnection& server) {
   std::chrono::steady_clock::time_point acknowledges_at;
+  // A server that begins to shut down sends this, and no write after it.
+  constexpr std::string_view request = "GETACK\r\n$1\r\n*\r\n";
+  std::string tail;
+  bool may_shut_down = false;
   while (server.status() && !is_stopping_) {
     if (const auto now = std::chrono::steady_clock::now(); now >= acknowledges_at) {
       acknowledges_at = now + replication_tick;
       // FAILOVER promotes the first replica that has acknowledged everything, and WAIT counts it.
       server.send({"REPLCONF", "ACK", "0"});
       server.flush();
+      may_shut_down = may_shut_down && leave_for_shutdown(server);
     }
-    if (await_room()) push(EventKind::Writes, server.read_available());
+    if (!await_room()) continue;
+    std::string writes = server.read_available();
+    tail.append(writes, writes.size() - std::min(writes.size(), request.size()));
+    tail.erase(0, tail.size() - std::min(tail.size(), request.size()));
+    may_shut_down = may_shut_down || (!writes.empty() && tail == request);
+    push(EventKind::Writes, std::move(writes));
   }
 }
 

@@ -39,6 +39,7 @@ class ReplicationLink {
   std::string check_history(RedisConnection& server) const;
   void synchronize(RedisConnection& server);
   void receive_snapshot(RedisConnection& server, std::string history, std::uint64_t offset);
+  bool leave_for_shutdown(RedisConnection& server) const;
   void receive_writes(RedisConnection& server);
   void push(ReplicationEvent::Kind kind, std::string bytes);
   bool await_room();
