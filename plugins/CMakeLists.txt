@@ -117,7 +117,7 @@ target_sources(object_kv_objects PRIVATE
   object/kv/stream/pending.cc object/kv/stream/reading.cc object/kv/stream/stream.cc
   object/kv/rdb/commands.cc object/kv/rdb/crc64.cc object/kv/rdb/input.cc object/kv/rdb/output.cc
   object/kv/rdb/read_file.cc object/kv/rdb/read_stream.cc object/kv/rdb/read_value.cc
-  object/kv/rdb/wide_payloads.cc
+  object/kv/rdb/wide_payloads.cc object/kv/server/database_rules.cc
   object/kv/rdb/write_file.cc object/kv/rdb/write_stream.cc object/kv/rdb/write_value.cc)
 target_sources(object_kv_objects PRIVATE
   object/kv/conditions.cc object/kv/expiry_options.cc object/kv/notifications.cc

@@ -8,8 +8,10 @@
 #include "apps/service/disk/space_claim.h"
 #include "apps/service/encoded_call.h"
 #include "apps/service/handovers.h"
+#include "apps/service/resp_settings.h"
 #include "core/objects/diversion.h"
 #include "core/objects/engine.h"
+#include "plugins/kit/object/valkey_compatibility.h"
 
 namespace parley {
 namespace {
@@ -56,6 +58,20 @@ std::uint32_t version_of_command(const resp::DataCommands& commands, ByteView me
   if (name == "PARLEY.TICK") name = in.text();
   const resp::CommandInfo* const info = commands.find(name);
   return info == nullptr ? 0 : info->since;
+}
+
+/// Precondition: the object takes commands.
+bool answers_like_valkey(ObjectService& service, InstanceId object) {
+  return resp_of(service.tables().deployment).like_valkey &&
+         service.target(object).commands()->has_wait() &&
+         is_callable(service.tables().deployment,
+                     std::string{base_name(service.tables().instance(object)->name)});
+}
+
+std::uint64_t command_stamp(ObjectService& service, InstanceId object) {
+  const bool is_marked = answers_like_valkey(service, object) &&
+                         service.cluster_version(object) >= valkey::cluster_version;
+  return service.stamp_ms(object) | (is_marked ? stamp_valkey_bit : 0);
 }
 
 }  // namespace
@@ -150,6 +166,9 @@ std::uint32_t ObjectService::version_needed(const ServiceRequest& request) {
       cluster_version(request.instance) >= cluster_version_supported) {
     return 0;
   }
+  // Otherwise the first commands of a new cluster would get the replies of Redis 7.0.
+  if (options_.proposes_settings && answers_like_valkey(*this, serving(request.instance)))
+    return valkey::cluster_version;
   if (request.port == port_call) {
     return version_of_command(*called.commands(), resp::parts_of_call(request.value).method);
   }
@@ -399,7 +418,8 @@ void ObjectService::send(const SharedPending& pending, Duration left) {
       pending->is_deferrable =
           !reads && !has_yielded && request.value.size() <= call_method_size_max &&
           records_waits(request.instance) && mutation() != ServiceMutation::OvertakesParkedClient;
-      stamp = stamp_ms(request.instance) | (pending->is_deferrable ? stamp_deferrable_bit : 0);
+      stamp = command_stamp(*this, request.instance) |
+              (pending->is_deferrable ? stamp_deferrable_bit : 0);
       may_repeat = reads || (pending->is_deferrable && !request.returns_deferral);
     }
     resp::stamp_call(request.value, left, stamp);
@@ -429,7 +449,7 @@ void ObjectService::stamp_invoked(ServiceRequest& request) {
   const bool ticks = called.commands()->has_tick() && called.empty_object()->reads_only(*command);
   Bytes method = ticks ? resp::encode_tick(*command) : to_bytes(*command);
   if (mutation() != ServiceMutation::UnstampedCommand) {
-    resp::restamp(method, stamp_ms(request.instance));
+    resp::restamp(method, command_stamp(*this, request.instance));
   }
   call.method = called.invoked_method(method);
   request.value = encode_call(call);

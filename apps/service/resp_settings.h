@@ -31,6 +31,8 @@ struct RespSettings {
   bool ordered_pipelines =
       true;  ///< False: a partitioned backend keeps the order only on each key.
   bool closes_on_outage = false;
+  bool like_valkey = false;  ///< `compatibility` is "valkey-9".
+  bool all_primaries = false;
   /// From the cluster's revision. If it is set, `auth_file` is not read.
   std::string password_verifier{};
 };

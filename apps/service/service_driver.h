@@ -73,6 +73,10 @@ enum class ServiceMutation : std::uint8_t {
   DeliversEarlierMessages,
   StampSurvivesPause,
   TrustsOneReplica,
+  RepliesBeforeInvalidation,
+  KillStaysLocal,
+  UnblockStaysLocal,
+  PauseStaysLocal,
 };
 
 /// Production uses the defaults.

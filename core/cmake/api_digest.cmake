@@ -27,6 +27,8 @@ file(GLOB_RECURSE headers RELATIVE ${ROOT}
   ${ROOT}/core/base/*.h ${ROOT}/core/api/*.h ${ROOT}/plugins/kit/*.h)
 # The C interface has a version number instead of a digest.
 list(REMOVE_ITEM headers core/api/parley_c_plugin.h)
+# Only the built-in kv uses this header, so it must not invalidate the builds of other plugins.
+list(REMOVE_ITEM headers plugins/kit/object/valkey_compatibility.h)
 foreach(header IN LISTS headers)
   parley_header_tokens(${ROOT}/${header} tokens)
   string(SHA256 digest_of_${header} "${tokens}")

@@ -9,6 +9,9 @@
 
 namespace parley {
 
+/// The flags of a stamp that its caller chooses. The object defines the meaning of the lower one.
+inline constexpr std::uint64_t stamp_caller_bits = stamp_deferrable_bit | stamp_deferrable_bit >> 1;
+
 class MethodClock {
  public:
   /// 0 until the host has reported a time.
@@ -19,10 +22,10 @@ class MethodClock {
   void refresh(Bytes& method, std::size_t size) const {
     Reader in{ByteView{method}.last(size)};
     const std::uint64_t given = in.varint();
-    if (!in.ok() || given == 0 || !supersedes(given & ~stamp_deferrable_bit)) return;
+    if (!in.ok() || given == 0 || !supersedes(given & ~stamp_caller_bits)) return;
     Bytes fresh = to_bytes(ByteView{method}.first(method.size() - size));
     Writer out{fresh};
-    out.varint(stamp_ | (given & stamp_deferrable_bit));
+    out.varint(stamp_ | (given & stamp_caller_bits));
     out.raw(in.rest());
     method = std::move(fresh);
   }

@@ -3,6 +3,8 @@
 
 #include <algorithm>
 
+#include "core/objects/method_clock.h"
+
 namespace parley {
 namespace {
 
@@ -568,7 +570,7 @@ std::uint64_t SessionObject::stamp_of(ByteView method) const {
       kind_of(method) || decode_identified_method(method) ? inner_method(method) : method;
   if (const auto piece = decode_piece_method(method); piece && piece->offset == 0)
     inner = piece->bytes;
-  return inner ? Reader{*inner}.varint() & ~(stamp_provisional_bit | stamp_deferrable_bit) : 0;
+  return inner ? Reader{*inner}.varint() & ~(stamp_provisional_bit | stamp_caller_bits) : 0;
 }
 
 std::optional<Bytes> SessionObject::partition(ByteView method) const {

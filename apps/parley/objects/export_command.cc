@@ -31,7 +31,8 @@ class RdbTail {
     return Error{ErrorCode::Configuration,
                  "the stream " + printable(key) +
                      " has a field or value of 16378 or 2097146 bytes, which servers encode in two "
-                     "incompatible ways; pass `--format rdb-narrow` for Redis 8.8 or Valkey 9.1, "
+                     "incompatible ways; pass `--format rdb-narrow` for Redis 8.8, `--format "
+                     "rdb-valkey` for Valkey 9.1, "
                      "or `--format rdb-wide` for earlier servers"};
   }
 
@@ -39,6 +40,12 @@ class RdbTail {
   static constexpr std::size_t size_max = 128;
   std::string bytes_;
 };
+
+/// The key that makes a private copy of the object write this format; null if a node writes it.
+const char* converter_setting(ExportFormat format) {
+  if (format == ExportFormat::ValkeyRdb) return "writes_for_valkey";
+  return format == ExportFormat::NarrowRdb ? "writes_narrow_listpacks" : nullptr;
+}
 
 /// Returns the size to report. `converter` is null for Parley's own format.
 Result<std::uint64_t> receive_export(const Served& served, HttpBodyStream& stream,
@@ -62,7 +69,7 @@ Result<std::uint64_t> receive_export(const Served& served, HttpBodyStream& strea
     progress.update(fmt::format("exported {} of {} MiB", received >> 20, stream.size() >> 20));
     return part;
   };
-  // A node of release 0.2.0 ignores the format, and sends its state, as all do for NarrowRdb.
+  // A node of release 0.2.0 ignores the format, and sends its state, as all do if asked for it.
   if (converter != nullptr && !rdb_magic.starts_with(start.substr(0, rdb_magic.size()))) {
     Result<std::uint64_t> written = converter->write(next, out);
     if (!written && is_cut) return Error{ErrorCode::Unavailable, "the connection was lost"};
@@ -81,7 +88,7 @@ Result<std::uint64_t> receive_export(const Served& served, HttpBodyStream& strea
 
 int export_to(Served& served, const std::string& file, const RdbConverter* converter,
               ExportFormat format) {
-  const bool node_converts = converter != nullptr && format != ExportFormat::NarrowRdb;
+  const bool node_converts = converter != nullptr && converter_setting(format) == nullptr;
   for (int attempt = 1;; ++attempt) {
     ExportOutput out{file};
     if (!out.status()) return fail(out.status().error());
@@ -116,9 +123,9 @@ int export_object(const ObjectRequest& request, const std::string& file, ExportF
   Result<RdbConverter> converter = served.rdb_converter();
   if (format != ExportFormat::Parley && format != ExportFormat::RdbIfSupported && !converter)
     return fail(converter.error());
-  if (format == ExportFormat::NarrowRdb) {
+  if (const char* const key = converter_setting(format)) {
     auto settings = served.object().object.config.values();
-    settings.emplace("writes_narrow_listpacks", true);
+    settings.emplace(key, true);
     converter = RdbConverter::of(served.factory().create(Config{std::move(settings)})).value();
   }
   if (const Status started = served.start_to_read(); !started) return fail(started.error());

@@ -19,9 +19,16 @@ struct ObjectRequest {
   bool json = false;                                 ///< Print JSON.
 };
 
-/// The last two name the listpacks of the server that will load the file. The other RDB formats
+/// The last three name the encodings of the server that will load the file. The other RDB formats
 /// fail for data on which servers disagree.
-enum class ExportFormat : std::uint8_t { Parley, Rdb, RdbIfSupported, WideRdb, NarrowRdb };
+enum class ExportFormat : std::uint8_t {
+  Parley,
+  Rdb,
+  RdbIfSupported,
+  WideRdb,
+  NarrowRdb,
+  ValkeyRdb
+};
 
 int export_object(const ObjectRequest& request, const std::string& file, ExportFormat format);
 /// The file may have either format. With `replace`, an existing state is overwritten.

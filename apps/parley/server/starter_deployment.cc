@@ -66,6 +66,7 @@ store = {{ use = "journal" }}
 object = "kv"
 # Redis clients look for another node only if the connection closes.
 on_outage = "close"
+compatibility = "valkey-9"
 {password}# Client traffic is not encrypted unless you set these:
 # tls_certificate_file = "redis-certificate.pem"
 # tls_key_file = "redis-key.pem"

@@ -51,11 +51,12 @@ void add_export(CLI::App& objects, Action& action) {
   const std::map<std::string, ExportFormat> formats{{"parley", ExportFormat::Parley},
                                                     {"rdb", ExportFormat::Rdb},
                                                     {"rdb-narrow", ExportFormat::NarrowRdb},
+                                                    {"rdb-valkey", ExportFormat::ValkeyRdb},
                                                     {"rdb-wide", ExportFormat::WideRdb}};
   verb->add_option("--format", options->format,
-                   "parley, or rdb for redis-server (default: rdb if the name ends in .rdb). The "
-                   "export says when it needs one of the others")
-      ->check(CLI::IsMember({"parley", "rdb", "rdb-narrow", "rdb-wide"}));
+                   "parley, rdb for Redis (the default if the name ends in .rdb), or rdb-valkey "
+                   "for Valkey 9.1. The export says when it needs one of the others")
+      ->check(CLI::IsMember({"parley", "rdb", "rdb-narrow", "rdb-valkey", "rdb-wide"}));
   verb->callback([&action, options, formats] {
     ExportFormat format =
         options->format.empty() ? ExportFormat::Parley : formats.at(options->format);

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "apps/service/handover/methods.h"
+#include "plugins/kit/object/valkey_compatibility.h"
 
 namespace parley {
 namespace {
@@ -63,7 +64,7 @@ std::uint64_t BackupRecorder::time_of(ByteView method) {
   const std::uint64_t now_ms = parts_.now_ms();
   const std::optional<ByteView> inner = inner_method(method);
   const std::uint64_t stamp = parts_.has_timestamps && inner ? Reader{*inner}.varint() : 0;
-  const std::uint64_t stamp_ms = std::min(stamp & (stamp_deferrable_bit - 1), now_ms);
+  const std::uint64_t stamp_ms = std::min(stamp & (stamp_valkey_bit - 1), now_ms);
   if (stamp_ms > 0 && (stamp & stamp_provisional_bit) == 0) {
     date_before(stamp_ms);
     // Whatever was acknowledged before a command was stamped precedes that command in the log.

@@ -42,6 +42,14 @@ std::variant<BitRange, CommandReply> parse_bit_range(Words words, std::size_t si
                   std::min(place(*last) + 1, length) * unit};
 }
 
+/// Redis 7.0 checks a range only if the key holds a string.
+std::optional<CommandReply> check_range_first(const Call& call, Words range) {
+  if (!call.moment.like_valkey) return std::nullopt;
+  const auto parsed = parse_bit_range(range, 0);
+  const auto* const wrong = std::get_if<CommandReply>(&parsed);
+  return wrong == nullptr ? std::nullopt : std::optional{*wrong};
+}
+
 std::uint64_t word_at(std::string_view bytes, std::uint64_t offset) {
   std::uint64_t word = 0;
   std::memcpy(&word, bytes.data() + offset / 8, sizeof(word));
@@ -179,10 +187,12 @@ CommandReply run_setbit(Call& call) {
 }
 
 CommandReply run_bitcount(Call& call) {
+  if (auto wrong = check_range_first(call, call.words.subspan(2))) return *std::move(wrong);
   const Entry* const entry = call.keys.find(call.words[1]);
   if (entry == nullptr) return number_reply(0);
   if (holds_collection(entry)) return wrong_type();
-  if (call.words.size() == 3 || call.words.size() > 5) return syntax_error();
+  if ((call.words.size() == 3 && !call.moment.like_valkey) || call.words.size() > 5)
+    return syntax_error();
   if (call.words.size() > 3) {
     const std::optional<std::int64_t> start = parse_integer(call.words[2]);
     const std::optional<std::int64_t> last = parse_integer(call.words[3]);
@@ -204,6 +214,7 @@ CommandReply run_bitpos(Call& call) {
   if (!wanted) return not_an_integer();
   if (*wanted != 0 && *wanted != 1) return error("The bit argument must be 1 or 0.");
   const bool bit = *wanted == 1;
+  if (auto wrong = check_range_first(call, call.words.subspan(3))) return *std::move(wrong);
   const Entry* const entry = call.keys.find(call.words[1]);
   if (entry == nullptr) return {std::int64_t{bit ? -1 : 0}};
   if (holds_collection(entry)) return wrong_type();

@@ -67,7 +67,8 @@ std::uint64_t Keys::version_of(std::string_view key) const {
   constexpr std::uint64_t expired_field_step = std::uint64_t{1} << 36;
   const std::size_t expired =
       holds_collection(entry) ? entry->collection()->expired_count(expired_to_ms()) : 0;
-  return (std::max(entry->version(), state_.swap_version) + expired * expired_field_step) &
+  return (std::max({entry->version(), state_.swap_version, state_.swap_version_of(database_)}) +
+          expired * expired_field_step) &
          INT64_MAX;
 }
 
@@ -86,7 +87,9 @@ void Keys::put_made(std::string_view key, std::int64_t deadline_ms, Make&& make)
     if (old == nullptr) return;
     if (old->last_deadline_ms() <= expired_to_ms()) return remove_expired(*old);
     remove(*old);
-    return notify(EventClass::Generic, "del", key);
+    if (!moment_.like_valkey) return notify(EventClass::Generic, "del", key);
+    ++state_.expired.keys;
+    return notify(EventClass::Expired, "expired", key);
   }
   if (moment_.over_ceiling) return;
   note_change(key);
@@ -99,6 +102,7 @@ void Keys::put_made(std::string_view key, std::int64_t deadline_ms, Make&& make)
   const bool has_expired = replaces && at->last_deadline_ms() <= expired_to_ms();
   if (has_expired) notify_expired(*at);
   if (has_expired || !replaces) notify(EventClass::New, "new", key);
+  volatile_hashes() += volatile_count(*entry) - (replaces ? volatile_count(*at) : 0);
   replaces ? keys.replace(at, entry) : keys.insert(at, hash, entry);
   if (was_stream || entry->collection() != nullptr) signal(entry->key());
   moment_.over_ceiling =
@@ -147,7 +151,11 @@ void Keys::refresh_deadline(const Entry& owned) {
 void Keys::remove_expired_fields(Entry& owned, std::size_t count_max) {
   invalidate(owned.key(), {});
   const std::uint64_t bytes_before = owned.bytes();
-  static_cast<Hash*>(owned.collection())->erase_expired(expired_to_ms(), count_max);
+  auto& hash = static_cast<Hash&>(*owned.collection());
+  const std::size_t size_before = hash.size();
+  hash.erase_expired(expired_to_ms(), count_max);
+  state_.expired.fields += size_before - hash.size();
+  volatile_hashes() += volatile_count(owned) - 1;
   refresh_deadline(owned);
   finish_change(owned, bytes_before);
   notify(EventClass::Hash, "hexpired", owned.key());
@@ -162,8 +170,11 @@ void Keys::remove_expired(const Entry& entry) {
 }
 
 void Keys::notify_expired(const Entry& entry) {
-  if (entry.deadline_ms() == entry.last_deadline_ms())
+  if (entry.deadline_ms() == entry.last_deadline_ms()) {
+    ++state_.expired.keys;
     return notify(EventClass::Expired, "expired", entry.key());
+  }
+  state_.expired.fields += entry.collection()->size();
   notify(EventClass::Hash, "hexpired", entry.key());
   notify(EventClass::Generic, "del", entry.key());
 }
@@ -191,6 +202,7 @@ Entry& Keys::resize_string(std::string_view key, std::size_t size) {
   const bool is_new = entry == nullptr;
   const Entry* const old = is_new ? keys.find(hash, key) : nullptr;
   const EntryPointer expired = old == nullptr ? EntryPointer{} : EntryPointer{*old};
+  if (old != nullptr) volatile_hashes() -= volatile_count(*old);
   keys.put(hash,
            is_new ? EntryPointer::make_sized(key, {}, size, 0, no_deadline)
                   : EntryPointer::make_sized(key, entry->value(), size, 0, entry->deadline_ms()));
@@ -241,7 +253,9 @@ void Keys::note_change_of_all() {
 
 void Keys::remove(const Entry& entry) {
   note_change(entry.key());
-  if (state_.cluster_version > 1) state_.deletions.add(deletion_hash(entry.key()), entry.version());
+  const std::uint64_t version = std::max(entry.version(), state_.swap_version_of(database_));
+  if (state_.cluster_version > 1) state_.deletions.add(deletion_hash(entry.key()), version);
+  volatile_hashes() -= volatile_count(entry);
   if (state_.has_collections()) ++state_.version;
   if (type_of(entry) == Type::Stream) signal(entry.key());
   tree_to_change().erase(hash_of(entry.key()), entry.key());
@@ -255,6 +269,7 @@ void Keys::clear() {
   if (tree().collections_count() > 0) state_.events.signal_all();
   note_change_of_all();
   tree_to_change() = Tree{};
+  volatile_hashes() = 0;
 }
 
 void Keys::swap_with(std::size_t other_database) {
@@ -262,7 +277,14 @@ void Keys::swap_with(std::size_t other_database) {
   note_change_of_all();
   Tree& other = state_.database_to_change(other_database);
   std::swap(tree_to_change(), other);
-  state_.swap_version = ++state_.version;
+  std::swap(volatile_hashes(), state_.volatile_hashes[other_database]);
+  ++state_.version;
+  if (moment_.like_valkey) {
+    state_.swap_versions.resize(databases_count);
+    state_.swap_versions[database_] = state_.swap_versions[other_database] = state_.version;
+  } else {
+    state_.swap_version = state_.version;
+  }
   state_.events.signal_all();
 }
 

@@ -18,6 +18,7 @@
 #include <vector>
 
 #include "core/api/managed_object.h"
+#include "plugins/kit/object/valkey_compatibility.h"
 #include "plugins/object/kv/collection.h"
 #include "plugins/object/kv/deletions.h"
 #include "plugins/object/kv/events.h"
@@ -58,6 +59,11 @@ struct State {
   // Empty before version_with_users.
   Tree users{};  ///< By name, and all with the order 0.
   server::Audience audience{};
+  /// By database, the version of its last SWAPDB with Moment::like_valkey. Empty: there was none.
+  std::vector<std::uint64_t> swap_versions{};
+  // Only for INFO. They are not in snapshots, so no reply of the object may depend on them.
+  valkey::ExpiredCounts expired{};
+  std::array<std::int32_t, databases_count> volatile_hashes{};
   // Set from outside, and not in snapshots.
   std::uint32_t cluster_version = 1;
   std::uint64_t quota = no_memory_quota;
@@ -68,6 +74,7 @@ struct State {
   bool mirrors_redis = false;
   /// A private copy that writes an RDB file with BackLengths::Narrow (rdb/format.h).
   bool writes_narrow_listpacks = false;
+  bool writes_for_valkey = false;  ///< The same, and with Valkey's form of field deadlines.
 
   /// What counts against the quota. Expired keys count until they are removed.
   std::uint64_t memory_used() const {
@@ -102,7 +109,15 @@ struct State {
   std::size_t databases_in_use() const { return 1 + more_databases.size(); }
   const Tree& database(std::size_t number) const;
   Tree& database_to_change(std::size_t number);
+  std::uint64_t swap_version_of(std::size_t number) const {
+    return swap_versions.empty() ? 0 : swap_versions[number];
+  }
 };
+
+/// What the entry adds to State::volatile_hashes.
+inline std::int32_t volatile_count(const Entry& entry) {
+  return entry.collection() != nullptr && entry.collection()->by_deadline() != nullptr ? 1 : 0;
+}
 
 /// How much of the reserve for workers (quota.h) a command may use.
 enum class Reserve : std::uint8_t { None, Half, Whole };
@@ -121,6 +136,7 @@ struct Moment {
   bool has_reply_limit = false;                ///< The method began with PARLEY.WITH,
   std::uint64_t seed = 0;                      ///< which also gave this.
   std::uint64_t random_reads = 0;              ///< Calls of Keys::chance_for_read.
+  bool like_valkey = false;                    ///< Its stamp has stamp_valkey_bit.
   script::Preparation* preparation = nullptr;  ///< Not null while the leader prepares the method.
   bool is_prepared = false;                    ///< The method holds the effects of its scripts.
   bool is_deferrable = false;                  ///< Its stamp has stamp_deferrable_bit.
@@ -245,6 +261,7 @@ class Keys {
   friend class Edit;
 
   Tree& tree_to_change() { return state_.database_to_change(database_); }
+  std::int32_t& volatile_hashes() { return state_.volatile_hashes[database_]; }
   template <class Make>
   void put_made(std::string_view key, std::int64_t deadline_ms, Make&& make);
   void note_change(std::string_view key);
@@ -284,6 +301,7 @@ class Edit {
       value_ = static_cast<T*>(entry_->collection());
       bytes_before_ = entry_->bytes();
       deadline_before_ms_ = entry_->first_deadline_ms();
+      volatile_before_ = volatile_count(*entry_);
     }
   }
   Edit(const Edit&) = delete;
@@ -294,6 +312,7 @@ class Edit {
     if (!existed() && !remains) return;
     if (existed()) {
       if (entry_->first_deadline_ms() != deadline_before_ms_) keys_.refresh_deadline(*entry_);
+      keys_.volatile_hashes() += volatile_count(*entry_) - volatile_before_;
       keys_.finish_change(*entry_, bytes_before_);
     } else {
       keys_.store(key_, std::move(created_));
@@ -312,18 +331,21 @@ class Edit {
   /// With false, the caller says that it changed nothing: the key keeps its version, or stays
   /// absent.
   void set_changed(bool changed) { changed_ = changed; }
-  /// Publishes this event after the one that the edit began with.
-  void also_notify(std::string_view event) { events_[1] = event; }
+  /// Publishes these events after the one that the edit began with.
+  void also_notify(std::string_view event, std::string_view last = {}) {
+    events_ = {events_[0], event, last};
+  }
 
  private:
   Keys keys_;
   std::string_view key_;
   Entry* entry_;
-  std::array<std::string_view, 2> events_;
+  std::array<std::string_view, 3> events_;
   std::unique_ptr<T> created_{};
   T* value_ = nullptr;
   std::uint64_t bytes_before_ = 0;
   std::int64_t deadline_before_ms_ = no_deadline;
+  std::int32_t volatile_before_ = 0;
   bool changed_ = true;
 };
 

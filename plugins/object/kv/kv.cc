@@ -16,7 +16,7 @@ namespace parley::kv {
 namespace {
 
 constexpr std::uint64_t stamp_flags =
-    stamp_provisional_bit | stamp_deferrable_bit | script::stamp_prepared_bit;
+    stamp_provisional_bit | stamp_deferrable_bit | stamp_valkey_bit | script::stamp_prepared_bit;
 
 /// A logged time that is this far in the future does not advance, so no lease or hold would end.
 constexpr std::int64_t stopped_time_ms = 5'000;
@@ -122,7 +122,9 @@ Bytes KeyValues::run(const CommandView& command, script::Preparation* preparatio
   state_.events.begin_method(meter.memory_max());
   const bool is_prepared = (command.stamp_ms & script::stamp_prepared_bit) != 0;
   const bool is_deferrable = (command.stamp_ms & stamp_deferrable_bit) != 0;
+  const bool like_valkey = (command.stamp_ms & stamp_valkey_bit) != 0;
   if ((is_prepared && !state_.has_collections()) ||
+      (like_valkey && state_.cluster_version < valkey::cluster_version) ||
       (is_deferrable && state_.cluster_version < version_with_waits)) {
     return encode_command_reply(refusal(Unusable::BadStamp, state_.limits().method_size));
   }
@@ -139,6 +141,7 @@ Bytes KeyValues::run(const CommandView& command, script::Preparation* preparatio
   }
   Moment moment{.now_ms = std::max(state_.now_ms, stamp),
                 .agreed_stamp_ms = provisional ? 0 : stamp,
+                .like_valkey = like_valkey,
                 .preparation = preparation,
                 .is_prepared = is_prepared,
                 .is_deferrable = is_deferrable && stamp + stopped_time_ms > state_.now_ms,

@@ -26,7 +26,8 @@ class KeyValues final : public ManagedObject,
                         public DivisibleObject,
                         public EventSource,
                         public PartitionedObject,
-                        public PreparingObject {
+                        public PreparingObject,
+                        public valkey::Replica {
  public:
   KeyValues() = default;
   explicit KeyValues(State state) : state_(std::move(state)) {}
@@ -104,6 +105,16 @@ class KeyValues final : public ManagedObject,
   }
   std::unique_ptr<ForeignFileWriter> foreign_file_writer() const override {
     return rdb::file_writer(state_);
+  }
+  std::unique_ptr<ForeignFileWriter> valkey_file_writer() const override {
+    State copy = state_;
+    copy.writes_for_valkey = true;
+    return rdb::file_writer(copy);
+  }
+  valkey::ExpiredCounts expired_counts() const override { return state_.expired; }
+  std::uint64_t volatile_hashes_count(std::size_t database) const override {
+    return database < databases_count ? static_cast<std::uint64_t>(state_.volatile_hashes[database])
+                                      : 0;
   }
 
   bool needs_preparing(ByteView method) const override;

@@ -27,6 +27,10 @@ inline constexpr std::uint32_t version_with_batched_transactions = 6;
 /// From this one on, a command is not charged for patterns, functions or expired fields that it
 /// does not use.
 inline constexpr std::uint32_t version_with_independent_costs = 6;
+/// From this one on, RESTORE reads both forms of listpacks, and a user may be limited to databases.
+inline constexpr std::uint32_t version_with_valkey_data = 6;
+/// From this one on, PARLEY.TRACK leaves an event with its revision.
+inline constexpr std::uint32_t version_with_tracking_marks = 6;
 
 inline constexpr std::size_t key_size_max = std::size_t{64} << 10;
 inline constexpr std::size_t value_size_max = std::size_t{512} << 10;

@@ -19,6 +19,7 @@ void for_each_live_entry(const State& state, Visit&& visit) {
 }
 
 void copy_entry(const Entry& entry, std::size_t database, State& into) {
+  into.volatile_hashes[database] += volatile_count(entry);
   into.database_to_change(database).put(
       hash_of(entry.key()),
       EntryPointer::make_like(entry.key(), entry, ++into.version, entry.deadline_ms()));

@@ -10,6 +10,7 @@ std::unique_ptr<Object> KeyValues::clone_without_parts() const {
   auto core = std::make_unique<KeyValues>(*this);
   core->state_.tree = {};
   core->state_.more_databases.clear();
+  core->state_.volatile_hashes = {};
   return core;
 }
 
@@ -41,6 +42,7 @@ bool KeyValues::absorb_part(ByteView part) {
   State read{.cluster_version = state_.cluster_version};
   if (!read_snapshot(single_part(part), read) || read.version != state_.version) return false;
   for (std::size_t database = 0; database < read.databases_in_use(); ++database) {
+    state_.volatile_hashes[database] += read.volatile_hashes[database];
     for (Tree::Cursor at = read.database(database).begin(); at; at.next()) {
       if (!state_.database_to_change(database).append_sorted(at.order(), EntryPointer{*at}))
         return false;

@@ -13,7 +13,8 @@ class Factory final : public ObjectFactory {
     // The schema lacks these keys, so no deployment can set them. `parley objects` does.
     return std::make_unique<KeyValues>(
         State{.mirrors_redis = config.values().contains("mirrors_redis"),
-              .writes_narrow_listpacks = config.values().contains("writes_narrow_listpacks")});
+              .writes_narrow_listpacks = config.values().contains("writes_narrow_listpacks"),
+              .writes_for_valkey = config.values().contains("writes_for_valkey")});
   }
   LogCompatibility log_compatibility(const Config&) const override {
     return {every_parley_release};

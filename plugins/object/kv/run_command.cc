@@ -135,10 +135,11 @@ std::optional<CommandReply> check_permission(Call& call, const CommandSpec& spec
   if (spec.group == "scripting") return std::nullopt;
   std::uint64_t steps = 0;
   const Words words = call.words.subspan(spec.run == run_parley_wait ? wait_words_count : 0);
-  const std::optional<server::Denial> denial = server::denial_of(call, words, steps);
+  const std::optional<server::Denial> denial =
+      server::denial_of(call, words, call.keys.database(), steps);
   call.meter.record(steps);
   if (!denial) return std::nullopt;
-  return denial->for_client();
+  return denial->for_client(call.moment);
 }
 
 /// `version`, or `database:version`.
@@ -186,10 +187,19 @@ bool watched_key_changed(const Call& call, const Transaction& transaction) {
     }
     const auto since = static_cast<std::uint64_t>(absence_token(version));
     if (call.state.swap_version > since) return true;
-    // An entry that has expired counts too, if it was written after the watch.
-    const Entry* const entry = keys.tree().find(hash_of(key), key);
-    if (entry != nullptr && (entry->version() > since || keys.is_live(*entry))) return true;
-    absent.emplace_back(keys.deletion_hash(key), since);
+    // After a swap, the key may have come from or gone to any other swapped database.
+    const auto is_swapped = [&](std::size_t number) {
+      return call.state.swap_version_of(number) > since;
+    };
+    for (std::size_t number = 0; number < databases_count; ++number) {
+      if (number != database && !(is_swapped(database) && is_swapped(number))) continue;
+      // An entry that has expired counts too, if it was written or swapped after the watch.
+      const Entry* const entry = keys.in(number).tree().find(hash_of(key), key);
+      if (entry != nullptr &&
+          (entry->version() > since || is_swapped(number) || keys.is_live(*entry)))
+        return true;
+      absent.emplace_back(keys.in(number).deletion_hash(key), since);
+    }
   }
   return call.state.deletions.any_after(std::move(absent));
 }

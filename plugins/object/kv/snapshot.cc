@@ -6,6 +6,8 @@
 #include "core/base/codec.h"
 #include "plugins/object/kv/limits.h"
 #include "plugins/object/kv/quota.h"
+#include "plugins/object/kv/server/database_rules.h"
+#include "plugins/object/kv/stream/stream.h"
 
 namespace parley::kv {
 namespace {
@@ -17,6 +19,7 @@ constexpr std::uint8_t third_form = 0x83;
 constexpr std::uint8_t fourth_form = 0x84;
 constexpr std::uint8_t fifth_form = 0x85;
 constexpr std::uint8_t sixth_form = 0x86;
+constexpr std::uint8_t seventh_form = 0x87;
 
 /// A snapshot has a table for each database, and then these.
 constexpr std::size_t scripts_table = databases_count;
@@ -38,6 +41,11 @@ const Tree& table_of(const State& state, std::size_t table) {
 }
 
 std::uint8_t form_of(const State& state) {
+  if (!state.swap_versions.empty()) return seventh_form;
+  // Release 0.3.0 would ignore such a limit, so it must not read the user.
+  for (Tree::Cursor at = state.users.begin(); at; at.next()) {
+    if (!server::database_rule_in(at->value()).empty()) return seventh_form;
+  }
   if (!state.users.empty() || !state.audience.empty()) return sixth_form;
   if (!state.settings.entries().empty()) return fifth_form;
   if (!state.waits.empty()) return fourth_form;
@@ -48,7 +56,7 @@ std::uint8_t form_of(const State& state) {
 }
 
 std::size_t tables_count(std::uint8_t form) {
-  if (form == sixth_form) return audience_table + 1;
+  if (form >= sixth_form) return audience_table + 1;
   if (form == fifth_form) return settings_table + 1;
   if (form == fourth_form) return waits_table + 1;
   return form == third_form ? scripts_table + 1 : 1;
@@ -62,6 +70,8 @@ void write_preamble(Writer& writer, const State& state, std::uint8_t form) {
     state.deletions.encode(writer);
   }
   if (form >= third_form) writer.varint(state.swap_version);
+  for (std::size_t number = 0; form >= seventh_form && number < databases_count; ++number)
+    writer.varint(state.swap_version_of(number));
   writer.varint(static_cast<std::uint64_t>(state.now_ms));
   writer.varint(state.version);
 }
@@ -109,7 +119,8 @@ class StateReader {
         state_(state),
         version_offset_(version_offset),
         is_large_(cluster_version >= version_with_collections),
-        has_field_expiry_(cluster_version >= version_with_field_expiry) {}
+        has_field_expiry_(cluster_version >= version_with_field_expiry),
+        has_valkey_data_(cluster_version >= version_with_valkey_data) {}
 
   /// `unfetched` counts down bytes that are known to follow the parts that were fetched.
   ImportResult read(const std::uint64_t& unfetched = 0) {
@@ -142,9 +153,10 @@ class StateReader {
 
   bool read_head() {
     form_ = in_.u8();
-    const std::uint8_t last_form = has_field_expiry_ ? sixth_form
-                                   : is_large_       ? fourth_form
-                                                     : second_form;
+    const std::uint8_t last_form = has_valkey_data_    ? seventh_form
+                                   : has_field_expiry_ ? sixth_form
+                                   : is_large_         ? fourth_form
+                                                       : second_form;
     if (form_ < first_form || form_ > last_form) return false;
     if (form_ != first_form) {
       if (const std::uint64_t provisional = in_.varint(); provisional > 0) {
@@ -154,10 +166,14 @@ class StateReader {
     }
     if (form_ == second_form && form_of(state_) != second_form) return false;
     if (form_ >= third_form) state_.swap_version = in_.varint();
+    std::array<std::uint64_t, databases_count> swaps{};
+    if (form_ >= seventh_form) std::ranges::generate(swaps, [this] { return in_.varint(); });
+    const std::uint64_t last_swap = std::ranges::max(swaps);
+    if (last_swap > 0) state_.swap_versions.assign(swaps.begin(), swaps.end());
     const std::uint64_t now = in_.varint();
     state_.now_ms = static_cast<std::int64_t>(now);
     state_.version = in_.varint();
-    if (state_.swap_version > state_.version) return false;
+    if (std::max(state_.swap_version, last_swap) > state_.version) return false;
     return in_.ok() && now <= std::uint64_t{stamp_ms_max} && version_offset_ <= INT64_MAX &&
            state_.version <= std::uint64_t{INT64_MAX} - version_offset_;
   }
@@ -174,6 +190,9 @@ class StateReader {
       collection = read_collection(type, in_, state_.quota - used_);
       if (!collection) return in_.ok() ? ImportResult::OverQuota : ImportResult::Malformed;
       if (collection->by_deadline() != nullptr && !has_field_expiry_)
+        return ImportResult::Malformed;
+      if (type == Type::Stream && !has_valkey_data_ &&
+          static_cast<streams::Stream&>(*collection).has_active_times())
         return ImportResult::Malformed;
       if (collection->size() == 0 && type != Type::Stream) return ImportResult::Malformed;
     }
@@ -192,6 +211,7 @@ class StateReader {
                     : EntryPointer::make_sized(key_, value_, value_.size(), version, deadline_ms);
     used_ += entry->bytes() + key_charge;
     if (used_ > state_.quota) return ImportResult::OverQuota;
+    if (!is_script) state_.volatile_hashes[table] += volatile_count(*entry);
     Tree& tree = is_script ? state_.scripts : state_.database_to_change(table);
     const bool in_order = tree.append_sorted(hash_of(key_), std::move(entry));
     return in_order ? ImportResult::Done : ImportResult::Malformed;
@@ -229,6 +249,7 @@ class StateReader {
   std::uint64_t version_offset_;
   bool is_large_;
   bool has_field_expiry_;
+  bool has_valkey_data_;
   std::uint8_t form_ = 0;
   std::uint64_t used_ = 0;
   std::string key_;
@@ -282,6 +303,7 @@ State exported_state(const State& state) {
   exported.audience = {};
   exported.provisional.reset();
   exported.swap_version = 0;
+  exported.swap_versions.clear();
   exported.events = {};
   if (state.mirrors_redis) exported.now_ms = 0;
   return exported;
@@ -296,8 +318,9 @@ void write_export(const State& state, Bytes& out) {
 
 bool read_snapshot(const NextPart& next, State& state) {
   State read{.cluster_version = state.cluster_version,
-             .writes_narrow_listpacks = state.writes_narrow_listpacks};
-  if (StateReader{next, read, 0, version_with_field_expiry}.read() != ImportResult::Done) {
+             .writes_narrow_listpacks = state.writes_narrow_listpacks,
+             .writes_for_valkey = state.writes_for_valkey};
+  if (StateReader{next, read, 0, version_with_valkey_data}.read() != ImportResult::Done) {
     return false;
   }
   read.quota = state.quota;
@@ -322,6 +345,7 @@ ImportResult read_export(const NextPart& next, State& state, std::uint64_t size)
   read.deletions = Deletions{read.version};
   read.provisional.reset();
   read.swap_version = 0;
+  read.swap_versions.clear();
   // Subscribers miss no message through an import, so the history of events goes on.
   read.events = state.events;
   read.events.signal_all();

@@ -8,13 +8,15 @@
 //            | 0x84 provisional:varint deletions swap_version:varint time count{18} typed*
 //            | 0x85 provisional:varint deletions swap_version:varint time count{19} typed*
 //            | 0x86 provisional:varint deletions swap_version:varint time count{21} typed*
+//            | 0x87 provisional:varint deletions swap_version:varint{17} time count{21} typed*
 //   time     = now:varint version:varint
 //   entry    = key value version:varint deadline:varint                    0 for no deadline
 //   typed    = key type:u8 (value | collection) version:varint deadline:varint
 //
 // Entries are in the order of their trees. The third form has the 16 databases and then the
 // scripts, to which the fourth adds the waits of blocked clients, the fifth the settings, and the
-// sixth the users and the audience. A state is written in the lowest form that can hold it. The
+// sixth the users and the audience. The seventh adds a swap version for each database, and its
+// users may be limited to databases. A state is written in the lowest form that can hold it. The
 // first is that of release 0.1.0, and of every export that has only strings in database 0.
 #pragma once
 

@@ -163,7 +163,9 @@ CommandReply run_set(Call& call) {
 
 CommandReply run_msetex(Call& call) {
   const std::int64_t count = parse_integer(call.words[1]).value_or(0);
-  if (count < 1) return error("invalid numkeys value");
+  if (count < 1)
+    return error(call.moment.like_valkey ? "invalid numkeys value or out of range"
+                                         : "invalid numkeys value");
   if (count > std::ssize(call.words) / 2 - 1) return error("wrong number of key-value pairs");
   const Words pairs = call.words.subspan(2, 2 * static_cast<std::size_t>(count));
   SetOptions options;
@@ -219,11 +221,14 @@ CommandReply run_getex(Call& call) {
     if (taken == 0) return syntax_error();
     rest = rest.subspan(taken);
   }
+  std::int64_t deadline = no_deadline;
+  const std::optional<CommandReply> wrong = expiry.resolve(call, deadline);
+  if (wrong && call.moment.like_valkey) return *wrong;
   const Entry* const entry = call.keys.find(call.words[1]);
   if (entry == nullptr) return {};
   if (holds_collection(entry)) return wrong_type();
-  std::int64_t deadline = expiry.name.empty() ? entry->deadline_ms() : no_deadline;
-  if (auto wrong = expiry.resolve(call, deadline)) return *std::move(wrong);
+  if (wrong) return *wrong;
+  if (expiry.name.empty()) deadline = entry->deadline_ms();
   CommandReply value = value_reply(call, entry);
   // For WATCH, Redis counts a deadline as a change even if the key already has it.
   const bool sets = expiry.time && call.state.cluster_version >= version_with_waits;

@@ -65,8 +65,12 @@ class QueryParser {
   Refusal take_centre(bool by_member) {
     if (std::exchange(by_member_, by_member) == !by_member) return syntax_error();
     if (!by_member) return parse_position(take(2), query_.area.centre);
-    const std::optional<Position> centre = position_of(set_, take(1)[0]);
-    if (!centre && set_ != nullptr) return error("could not decode requested zset member");
+    const std::string_view member = take(1)[0];
+    const std::optional<Position> centre = position_of(set_, member);
+    if (!centre && set_ != nullptr) {
+      return error(call_.moment.like_valkey ? "member " + printable(member) + " does not exist"
+                                            : "could not decode requested zset member");
+    }
     query_.area.centre = centre.value_or(Position{});
     return std::nullopt;
   }

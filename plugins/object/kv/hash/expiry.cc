@@ -28,13 +28,19 @@ struct FieldArguments {
     options = {words.begin(), std::ranges::find_if(words, [](std::string_view word) {
                  return is_word(word, "fields");
                })};
+    const auto wrong_count = [&](const char* text) {
+      return error(
+          call.moment.like_valkey
+              ? "numfields should be greater than 0 and match the provided number of fields"
+              : text);
+    };
     if (options.size() + 2 > words.size())
-      return error("Mandatory argument FIELDS is missing or not at the right position");
+      return wrong_count("Mandatory argument FIELDS is missing or not at the right position");
     const std::optional<std::size_t> count = parse_count(words[options.size() + 1], 1);
-    if (!count) return error("Number of fields must be a positive integer");
+    if (!count) return wrong_count("Number of fields must be a positive integer");
     fields = words.subspan(options.size() + 2);
     if (fields.size() != *count * words_per_field)
-      return error("The `numfields` parameter must match the number of arguments");
+      return wrong_count("The `numfields` parameter must match the number of arguments");
     return std::nullopt;
   }
 };
@@ -59,15 +65,17 @@ struct DeadlineChange {
                           names.size());
   }
 
-  FieldResult apply(Edit<Hash>& hash, const Entry* field, std::int64_t now_ms) const {
+  FieldResult apply(Call& call, Edit<Hash>& hash, const Entry* field) const {
     if (field == nullptr) return FieldResult::Absent;
     if (!deadline_ms || !condition.allows(field->deadline_ms(), *deadline_ms))
       return FieldResult::Refused;
     if (*deadline_ms == no_deadline && !field->expires()) return FieldResult::NoDeadline;
     hash.set_changed(true);
-    if (*deadline_ms <= now_ms) {
+    if (*deadline_ms <= call.keys.expired_to_ms()) {
       hash->erase(field->key());
-      hash.also_notify("hdel");
+      const bool expires = call.moment.like_valkey && call.name != "hgetdel";
+      if (expires) ++call.state.expired.fields;
+      hash.also_notify(expires ? "hexpired" : "hdel");
       return FieldResult::Deleted;
     }
     hash->put(field->key(), field->value(), *deadline_ms);
@@ -85,7 +93,7 @@ struct DeadlineChange {
       const Entry* const field = hash->find(name);
       if (returns_values)
         replies.push_back(field == nullptr ? CommandReply{} : text_reply(field->value()));
-      const FieldResult result = apply(hash, field, call.keys.expired_to_ms());
+      const FieldResult result = apply(call, hash, field);
       if (!returns_values) replies.push_back(field_reply(result));
     }
     return {std::move(replies)};
@@ -185,7 +193,12 @@ CommandReply run_hsetex(Call& call) {
       hash->put(rest[0], rest[1], kept == nullptr ? deadline_ms : kept->deadline_ms());
     }
   }
-  if (options.expiry.time) hash.also_notify(deletes ? "hdel" : "hexpire");
+  if (deletes && call.moment.like_valkey) {
+    call.state.expired.fields += arguments.fields.size() / 2;
+    hash.also_notify("hexpire", "hexpired");
+  } else if (options.expiry.time) {
+    hash.also_notify(deletes ? "hdel" : "hexpire");
+  }
   return number_reply(1);
 }
 

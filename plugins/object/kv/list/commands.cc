@@ -296,6 +296,9 @@ CommandReply run_lpos(Call& call) {
   std::optional<std::size_t> count;
   for (std::size_t i = 3; i < call.words.size(); i += 2) {
     if (Refusal refusal = parse_lpos_option(call.words.subspan(i), search, count)) return *refusal;
+    if (call.moment.like_valkey && parse_integer(call.words[i + 1]) == INT64_MIN)
+      return error(
+          "value is out of range, value must between -9223372036854775807 and 9223372036854775807");
   }
   const Found<List> list = call.keys.find_as<List>(call.words[1]);
   if (list.wrong_type) return wrong_type();

@@ -46,12 +46,13 @@ std::optional<CommandReply> parse_restore_options(Words words, RestoreOptions& o
 }
 
 /// nullopt: the version or the checksum is wrong.
-std::optional<ValueRules> rules_of_payload(ByteView payload, const State& state) {
+std::optional<ValueRules> rules_of_payload(ByteView payload, const Call& call) {
   if (payload.size() < payload_footer_size) return std::nullopt;
   Input footer{payload.last(payload_footer_size)};
   const std::uint64_t version = footer.little_endian(payload_version_size);
-  const bool is_current = state.cluster_version >= version_with_field_expiry;
-  const ValueRules rules{version == version_of_valkey_9, is_current, is_current};
+  const bool is_current = call.state.cluster_version >= version_with_field_expiry;
+  const ValueRules rules{version == version_of_valkey_9, is_current, is_current,
+                         call.moment.like_valkey};
   const bool is_known =
       is_current ? version <= version_read_max || rules.is_valkey : version <= version_of_redis_7_4;
   if (!is_known || footer.little_endian(checksum_size) !=
@@ -68,7 +69,8 @@ CommandReply restore_payload(Call& call, ByteView body, const ValueRules& rules,
   const std::uint64_t others = call.state.memory_used() - (old == nullptr ? 0 : old->bytes());
   const std::uint64_t room = std::max(call.state.quota, call.state.memory_used()) - others;
   Input in{body, &call.meter};
-  in.assume_wide_back_lengths();  // The leader has converted the others (wide_payloads.h).
+  // Below that version, the leader has converted the others (wide_payloads.h).
+  if (call.state.cluster_version < version_with_valkey_data) in.assume_wide_back_lengths();
   const auto encoding = static_cast<Encoding>(in.byte());
   Value value = read_value(in, encoding, std::min(room, restored_charge_max), rules);
   if (value.had_idempotent_ids && !call.state.mirrors_redis)
@@ -105,18 +107,18 @@ CommandReply run_dump(Call& call) {
     return {};
   Bytes payload;
   payload.reserve(size_max);
-  Output out{payload};
-  out.encoding(encoding_of(*entry));
+  Output out{payload, call.moment.like_valkey ? BackLengths::Narrow : BackLengths::Wide};
+  const Encoding encoding = encoding_of(*entry, call.moment.like_valkey);
+  out.encoding(encoding);
   if (entry->collection() == nullptr) {
     out.string_value(entry->string());
   } else {
-    const std::unique_ptr<ValueWriter> writer = collection_writer(*entry);
+    const std::unique_ptr<ValueWriter> writer = collection_writer(*entry, encoding);
     while (writer->write(out, payload_part_size) && payload.size() <= call.meter.reply_room()) {
     }
   }
   if (!call.take_room(payload.size() + payload_footer_size)) return call.no_room();
-  const bool has_deadlines = encoding_of(*entry) == Encoding::HashWithDeadlines;
-  out.little_endian(has_deadlines ? version_of_redis_7_4 : version_written, payload_version_size);
+  out.little_endian(version_with(encoding), payload_version_size);
   out.little_endian(crc64(0, payload), checksum_size);
   return text_reply(text_of(payload));
 }
@@ -131,7 +133,7 @@ CommandReply run_restore(Call& call) {
   if (!time) return not_an_integer();
   if (*time < 0) return error("Invalid TTL value, must be >= 0");
   const ByteView payload = view_of(call.words[3]);
-  const std::optional<ValueRules> rules = rules_of_payload(payload, call.state);
+  const std::optional<ValueRules> rules = rules_of_payload(payload, call);
   if (!rules) return error("DUMP payload version or checksum are wrong");
   const std::optional<std::int64_t> deadline_ms =
       *time == 0 ? no_deadline : deadline_of(*time, 1, options.absolute ? 0 : call.keys.now_ms());

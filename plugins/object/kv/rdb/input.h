@@ -55,7 +55,7 @@ class Input {
 
   /// Charges work, and a buffer that replaces the earlier ones. Fails if the budget is exceeded.
   bool charge(std::uint64_t steps, std::uint64_t buffer_size = 0);
-  /// Skips back-lengths as wide ones without checking them, which is the rule of a logged RESTORE.
+  /// Skips back-lengths as wide ones without checking them, as RESTORE does below version 6.
   void assume_wide_back_lengths() { assumes_wide_ = true; }
   bool assumes_wide_back_lengths() const { return assumes_wide_; }
   /// Skips a string without decompressing it, and returns its size. A number counts as empty.

@@ -15,8 +15,11 @@ using streams::Id;
 
 class StreamReader {
  public:
-  StreamReader(Input& in, Encoding encoding, std::uint64_t charge_max)
-      : in_(in), encoding_(encoding), charge_max_(charge_max) {}
+  StreamReader(Input& in, Encoding encoding, std::uint64_t charge_max, bool has_active_times)
+      : in_(in),
+        encoding_(encoding),
+        charge_max_(charge_max),
+        has_active_times_(has_active_times) {}
 
   Value read() {
     for (std::uint64_t left = in_.length(); left > 0 && goes_on(); --left) read_block();
@@ -47,8 +50,8 @@ class StreamReader {
     return {ms, in.big_endian(8)};
   }
 
-  std::int64_t time() {
-    return std::max<std::int64_t>(static_cast<std::int64_t>(in_.little_endian(8)), 0);
+  std::int64_t time(std::int64_t min = 0) {
+    return std::max<std::int64_t>(static_cast<std::int64_t>(in_.little_endian(8)), min);
   }
 
   void add_word(Bytes& words, std::string_view word) {
@@ -151,8 +154,11 @@ class StreamReader {
     if (stream_->find_consumer(group, name)) {
       in_.damaged("a group has two consumers of the same name");
     }
-    const std::uint64_t consumer = stream_->see_consumer(group, name, time());
-    if (encoding_ >= Encoding::Stream3) time();  // When it was last active.
+    const std::int64_t seen_ms = time();
+    const std::int64_t active_ms =
+        encoding_ >= Encoding::Stream3 ? time(streams::never_active) : seen_ms;
+    const std::uint64_t consumer =
+        stream_->see_consumer(group, name, seen_ms, has_active_times_ ? active_ms : seen_ms);
     read_owned(group, consumer, in_.length(), pending);
   }
 
@@ -190,6 +196,7 @@ class StreamReader {
   Input& in_;
   Encoding encoding_;
   std::uint64_t charge_max_;
+  bool has_active_times_;
   std::unique_ptr<streams::Stream> stream_ = std::make_unique<streams::Stream>();
   std::string buffer_;
   Bytes fields_;
@@ -197,8 +204,8 @@ class StreamReader {
 
 }  // namespace
 
-Value read_stream(Input& in, Encoding encoding, std::uint64_t charge_max) {
-  return StreamReader{in, encoding, charge_max}.read();
+Value read_stream(Input& in, Encoding encoding, std::uint64_t charge_max, const ValueRules& rules) {
+  return StreamReader{in, encoding, charge_max, rules.has_active_times}.read();
 }
 
 }  // namespace parley::kv::rdb

@@ -202,7 +202,7 @@ Value read_later_value(Input& in, Encoding encoding, std::uint64_t charge_max,
       break;
     case Encoding::Stream4:
     case Encoding::Stream5:
-      return read_stream(in, encoding, charge_max);
+      return read_stream(in, encoding, charge_max, rules);
     case Encoding::Array:
       in.fail(Fault::Kind::Unsupported, "it is an array of Redis 8.8, a type that Parley lacks");
       break;
@@ -257,7 +257,7 @@ Value read_value(Input& in, Encoding encoding, std::uint64_t charge_max, const V
     case Encoding::Stream1:
     case Encoding::Stream2:
     case Encoding::Stream3:
-      return read_stream(in, encoding, charge_max);
+      return read_stream(in, encoding, charge_max, rules);
     default:
       return read_later_value(in, encoding, charge_max, rules);
   }

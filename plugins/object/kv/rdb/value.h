@@ -30,12 +30,13 @@ struct ValueRules {
   bool is_valkey = false;
   bool has_field_deadlines = true;
   bool has_all_encodings = true;  ///< False: only those that RESTORE took in cluster version 4.
+  bool has_active_times = false;  ///< False: a consumer counts as active when it was last seen.
 };
 
 /// The result is meaningless if the input has failed. A collection that is charged more than
 /// `charge_max` fails it.
 Value read_value(Input& in, Encoding encoding, std::uint64_t charge_max, const ValueRules& rules);
-Value read_stream(Input& in, Encoding encoding, std::uint64_t charge_max);
+Value read_stream(Input& in, Encoding encoding, std::uint64_t charge_max, const ValueRules& rules);
 /// Whether reading may go on: the input has not failed, and the collection is not too large.
 bool within_charge(Input& in, const Collection& collection, std::uint64_t charge_max);
 
@@ -47,9 +48,11 @@ class ValueWriter {
   virtual bool write(Output& out, std::size_t size) = 0;
 };
 
-Encoding encoding_of(const Entry& entry);
+Encoding encoding_of(const Entry& entry, bool for_valkey);
+/// The lowest version of the format that has an encoding which `encoding_of` returns.
+unsigned version_with(Encoding encoding);
 /// Precondition: the entry holds a collection. A string is written with Output::string.
-std::unique_ptr<ValueWriter> collection_writer(const Entry& entry);
-std::unique_ptr<ValueWriter> stream_writer(const Collection& stream);
+std::unique_ptr<ValueWriter> collection_writer(const Entry& entry, Encoding encoding);
+std::unique_ptr<ValueWriter> stream_writer(const Collection& stream, Encoding encoding);
 
 }  // namespace parley::kv::rdb

@@ -16,7 +16,7 @@ class FileWriter final : public ForeignFileWriter {
 
   bool write_part(std::size_t size, Bytes& bytes) override {
     const std::size_t begin = bytes.size();
-    Output out{bytes, state_.writes_narrow_listpacks ? BackLengths::Narrow : BackLengths::Wide};
+    Output out{bytes, is_narrow_ ? BackLengths::Narrow : BackLengths::Wide};
     const bool more = write_keys(out, size);
     if (!more) write_end(out);
     checksum_ = crc64(checksum_, ByteView{bytes}.subspan(begin));
@@ -25,12 +25,17 @@ class FileWriter final : public ForeignFileWriter {
   }
 
  private:
+  /// Redis loads a file for Valkey too, unless a field has a deadline.
+  std::string header() const {
+    if (state_.writes_for_valkey && std::ranges::max(state_.volatile_hashes) > 0)
+      return std::string{valkey_magic} + '0' + std::to_string(version_of_valkey_9);
+    return std::string{file_magic} + "00" +
+           std::to_string(state_.writes_for_valkey ? version_of_redis_7_2 : version_written);
+  }
+
   bool write_keys(Output& out, std::size_t size) {
     const std::size_t begin = out.size();
-    if (!std::exchange(has_header_, true)) {
-      out.raw(file_magic);
-      out.raw("00" + std::to_string(version_written));
-    }
+    if (!std::exchange(has_header_, true)) out.raw(header());
     do {
       if (value_ != nullptr) {
         const bool has_more = value_->write(out, size - std::min(size, out.size() - begin));
@@ -61,8 +66,7 @@ class FileWriter final : public ForeignFileWriter {
     constexpr std::size_t shown_max = 60;
     if (unportable_key_) {
       out.opcode(Opcode::Auxiliary);
-      out.string(state_.writes_narrow_listpacks ? "%needs-narrow-listpacks"
-                                                : "%needs-wide-listpacks");
+      out.string(is_narrow_ ? "%needs-narrow-listpacks" : "%needs-wide-listpacks");
       out.string(std::string{"'"}.append(unportable_key_->substr(0, shown_max)).append("'"));
     }
     out.opcode(Opcode::End);
@@ -85,14 +89,16 @@ class FileWriter final : public ForeignFileWriter {
       out.opcode(Opcode::DeadlineMilliseconds);
       out.little_endian(static_cast<std::uint64_t>(entry.deadline_ms()), 8);
     }
-    out.encoding(encoding_of(entry));
+    const Encoding encoding = encoding_of(entry, state_.writes_for_valkey);
+    out.encoding(encoding);
     out.string(entry.key());
     if (entry.collection() == nullptr) return out.string_value(entry.string());
     key_ = entry.key();
-    value_ = collection_writer(entry);
+    value_ = collection_writer(entry, encoding);
   }
 
   const State state_;
+  bool is_narrow_ = state_.writes_narrow_listpacks || state_.writes_for_valkey;
   bool has_header_ = false;
   std::size_t next_database_ = 0;
   Tree::Cursor script_ = state_.scripts.begin();

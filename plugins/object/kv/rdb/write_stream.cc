@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Writes a stream in the encoding of Redis 7.0, in parts of bounded size.
+// Writes a stream in the encoding of Redis 7.0 or 7.2, in parts of bounded size.
 #include <utility>
 
 #include "plugins/object/kv/rdb/value.h"
@@ -85,8 +85,9 @@ void write_block(Output& out, const Run<Item>& items) {
 /// Each step writes one record and names the step that follows.
 class StreamWriter final : public ValueWriter {
  public:
-  explicit StreamWriter(const streams::Stream& stream)
+  StreamWriter(const streams::Stream& stream, Encoding encoding)
       : stream_(stream),
+        encoding_(encoding),
         items_(stream.items()),
         groups_(stream.groups()),
         consumers_(stream.consumers(0)),
@@ -170,10 +171,13 @@ class StreamWriter final : public ValueWriter {
     pending_ = stream_.pending_of_consumer(next.number);
     out.string(next.name);
     out.little_endian(static_cast<std::uint64_t>(next.seen_ms), 8);
+    if (encoding_ == Encoding::Stream3)
+      out.little_endian(static_cast<std::uint64_t>(next.active_ms), 8);
     out.length(pending_.size());
   }
 
   const streams::Stream& stream_;
+  Encoding encoding_;
   void (StreamWriter::*step_)(Output&) = &StreamWriter::count_block;
   std::size_t blocks_count_ = 0;
   std::size_t counted_bytes_ = 0;  ///< The work of counting, as if it wrote that much.
@@ -186,8 +190,8 @@ class StreamWriter final : public ValueWriter {
 
 }  // namespace
 
-std::unique_ptr<ValueWriter> stream_writer(const Collection& stream) {
-  return std::make_unique<StreamWriter>(static_cast<const streams::Stream&>(stream));
+std::unique_ptr<ValueWriter> stream_writer(const Collection& stream, Encoding encoding) {
+  return std::make_unique<StreamWriter>(static_cast<const streams::Stream&>(stream), encoding);
 }
 
 }  // namespace parley::kv::rdb

@@ -15,11 +15,13 @@ namespace {
 /// Writes a count, and then the key of each entry with what else its type keeps.
 class ElementsWriter final : public ValueWriter {
  public:
-  ElementsWriter(const Collection& value, const Tree& elements,
+  ElementsWriter(const Collection& value, const Tree& elements, Encoding encoding,
                  std::vector<const Entry*> in_order = {})
       : type_(value.type()),
-        earliest_ms_(value.by_deadline() == nullptr ? 0
-                                                    : value.by_deadline()->begin()->deadline_ms()),
+        appends_deadlines_(encoding == Encoding::EarlyHashWithDeadlines),
+        earliest_ms_(encoding != Encoding::HashWithDeadlines
+                         ? 0
+                         : value.by_deadline()->begin()->deadline_ms()),
         count_(elements.size()),
         at_(elements.begin()),
         in_order_(std::move(in_order)) {}
@@ -35,6 +37,9 @@ class ElementsWriter final : public ValueWriter {
       if (earliest_ms_ > 0) out.length(element.expires() ? later_ms + 1 : 0);
       out.string(element.key());
       if (type_ == Type::Hash) out.string(element.value());
+      if (appends_deadlines_)
+        out.little_endian(
+            element.expires() ? static_cast<std::uint64_t>(element.deadline_ms()) : UINT64_MAX, 8);
       if (type_ == Type::SortedSet) {
         out.little_endian(std::bit_cast<std::uint64_t>(SortedSet::score_of(element)), 8);
       }
@@ -47,7 +52,8 @@ class ElementsWriter final : public ValueWriter {
 
  private:
   Type type_;
-  std::int64_t earliest_ms_;  ///< Of the deadlines of fields; 0 if there is none.
+  bool appends_deadlines_;    ///< As Valkey does.
+  std::int64_t earliest_ms_;  ///< Of the deadlines of fields in Redis's form; otherwise 0.
   std::size_t count_;
   std::size_t written_ = 0;
   Tree::Cursor at_;
@@ -56,30 +62,37 @@ class ElementsWriter final : public ValueWriter {
 
 }  // namespace
 
-Encoding encoding_of(const Entry& entry) {
+Encoding encoding_of(const Entry& entry, bool for_valkey) {
   constexpr std::array by_type{Encoding::String,    Encoding::List, Encoding::Set,
                                Encoding::SortedSet, Encoding::Hash, Encoding::Stream2};
   if (entry.collection() != nullptr && entry.collection()->by_deadline() != nullptr)
-    return Encoding::HashWithDeadlines;
+    return for_valkey ? Encoding::EarlyHashWithDeadlines : Encoding::HashWithDeadlines;
+  if (for_valkey && type_of(entry) == Type::Stream) return Encoding::Stream3;
   return by_type[static_cast<std::size_t>(type_of(entry))];
 }
 
-std::unique_ptr<ValueWriter> collection_writer(const Entry& entry) {
+unsigned version_with(Encoding encoding) {
+  if (encoding == Encoding::EarlyHashWithDeadlines) return version_of_valkey_9;
+  if (encoding == Encoding::HashWithDeadlines) return version_of_redis_7_4;
+  return encoding == Encoding::Stream3 ? version_of_redis_7_2 : version_written;
+}
+
+std::unique_ptr<ValueWriter> collection_writer(const Entry& entry, Encoding encoding) {
   const Collection& value = *entry.collection();
   const Type type = value.type();
-  if (type == Type::Stream) return stream_writer(value);
+  if (type == Type::Stream) return stream_writer(value, encoding);
   if (type == Type::Hash) {
     // Applications see the fields of a small hash in the order of their insertion.
     Meter unlimited;
     const auto& hash = static_cast<const Hash&>(value);
     return std::make_unique<ElementsWriter>(
-        value, hash.tree(),
+        value, hash.tree(), encoding,
         hash.is_small() ? hash.in_order(unlimited) : std::vector<const Entry*>{});
   }
   const Tree& elements = type == Type::List  ? static_cast<const List&>(value).tree()
                          : type == Type::Set ? static_cast<const Set&>(value).tree()
                                              : static_cast<const SortedSet&>(value).tree();
-  return std::make_unique<ElementsWriter>(value, elements);
+  return std::make_unique<ElementsWriter>(value, elements, encoding);
 }
 
 }  // namespace parley::kv::rdb

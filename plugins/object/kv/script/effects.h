@@ -42,6 +42,7 @@ void apply_store_change(State& state, const StoreChange& change);
 inline Moment moment_within(const Call& script) {
   return {.now_ms = script.moment.now_ms,
           .agreed_stamp_ms = script.moment.agreed_stamp_ms,
+          .like_valkey = script.moment.like_valkey,
           .changed_awaited_keys = script.moment.changed_awaited_keys,
           .origin = script.moment.origin};
 }

@@ -37,7 +37,7 @@ CommandReply wrong_word_count() {
   return error("Wrong number of args calling Redis command from script");
 }
 
-/// Redis lets scripts call some blocking commands, which then do not wait.
+/// Redis 7.0 lets scripts call some blocking commands, which then do not wait.
 std::optional<CommandReply> refuse_blocking(const CommandSpec& spec, Words words) {
   if (spec.name.ends_with("mpop")) return std::nullopt;
   if (!spec.name.starts_with("xread")) return not_allowed();
@@ -49,6 +49,16 @@ std::optional<CommandReply> refuse_blocking(const CommandSpec& spec, Words words
     if (is_word(words[i], "group")) i += 2;
   }
   return std::nullopt;
+}
+
+/// WAIT and WAITAOF count no node, because the script's writes are not in the log yet.
+CommandReply count_acknowledgements(Words words) {
+  const bool of_disks = is_word(words[0], "waitaof");
+  if (words.size() != (of_disks ? 4 : 3)) return wrong_word_count();
+  for (const std::string_view word : words.subspan(1)) {
+    if (!parse_integer(word)) return not_an_integer();
+  }
+  return of_disks ? CommandReply{CommandReply::Array(2, number_reply(0))} : number_reply(0);
 }
 
 CommandReply refusal_of(const Budget& budget, std::size_t room) {
@@ -104,8 +114,10 @@ Execution::Outcome Execution::run_body(Body body, bool may_defer) {
   State& state = call_.state;
   const std::uint64_t version_read = state.version;
   begin_effects(call_);
-  const std::optional<server::Denial> denial = server::denial_of(call_, call_.words, budget_.steps);
-  CommandReply reply = denial ? denial->for_client() : body(*this);
+  interpreter_.set_like_valkey(call_.moment.like_valkey);
+  const std::optional<server::Denial> denial =
+      server::denial_of(call_, call_.words, database_, budget_.steps);
+  CommandReply reply = denial ? denial->for_client(call_.moment) : body(*this);
   prevent_retry(call_, reply);
   Bytes encoded = encode_command_reply(reply);
   if (!keeps_quota(state, memory_found_, reserve_.opened())) budget_.exceed(Excess::Quota);
@@ -187,7 +199,7 @@ bool Execution::knows(std::string_view name) const {
 }
 
 bool Execution::permits(Words words) {
-  return !server::denial_of(call_, words, budget_.steps);
+  return !server::denial_of(call_, words, database_, budget_.steps);
 }
 
 std::optional<CommandReply> Execution::run_connection_command(Words words) {
@@ -197,6 +209,8 @@ std::optional<CommandReply> Execution::run_connection_command(Words words) {
   }
   if (is_word(words[0], "echo"))
     return words.size() == 2 ? text_reply(words[1]) : wrong_word_count();
+  if (call_.moment.like_valkey && (is_word(words[0], "wait") || is_word(words[0], "waitaof")))
+    return count_acknowledgements(words);
   if (!is_word(words[0], "select")) return std::nullopt;
   if (words.size() != 2) return wrong_word_count();
   const std::optional<std::int64_t> number = parse_integer(words[1]);
@@ -207,8 +221,9 @@ std::optional<CommandReply> Execution::run_connection_command(Words words) {
 }
 
 CommandReply Execution::run(Words words) {
-  if (const auto denial = server::denial_of(call_, words, budget_.steps); denial && knows(words[0]))
-    return denial->for_script();
+  if (const auto denial = server::denial_of(call_, words, database_, budget_.steps);
+      denial && knows(words[0]))
+    return denial->for_script(call_.moment);
   const CommandSpec* const spec = known_command(call_.state.cluster_version, words[0]);
   if (spec == nullptr) {
     if (std::optional<CommandReply> reply = run_connection_command(words)) return *std::move(reply);
@@ -217,9 +232,10 @@ CommandReply Execution::run(Words words) {
                : error("Unknown Redis command called from script");
   }
   if (!has_arity(*spec, words.size())) return wrong_word_count();
-  if ((spec->flags & not_in_scripts) != 0 || spec->name.starts_with("parley."))
+  const bool may_block = (spec->flags & blocks) != 0 && call_.moment.like_valkey;
+  if (((spec->flags & not_in_scripts) != 0 && !may_block) || spec->name.starts_with("parley."))
     return not_allowed();
-  if ((spec->flags & blocks) != 0) {
+  if ((spec->flags & blocks) != 0 && !may_block) {
     if (std::optional<CommandReply> refusal = refuse_blocking(*spec, words))
       return *std::move(refusal);
   }
@@ -243,7 +259,7 @@ void Execution::track_reads(const CommandSpec& spec, Words words) {
   const auto track = [&](std::string_view key) {
     if (!budget_.is_exceeded()) change_store({ChangeKind::Read, key, call_.moment.origin});
   };
-  if (!std::exchange(has_read_, true))
+  if (!std::exchange(has_read_, true) && !call_.moment.like_valkey)
     std::ranges::for_each(keys_of(*find_command(call_.name), call_.words), track);
   std::ranges::for_each(keys_of(spec, words), track);
 }

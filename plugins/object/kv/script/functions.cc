@@ -145,11 +145,14 @@ CommandReply describe_function(const Function& function) {
 
 CommandReply list_libraries(Execution& execution, Words options) {
   bool with_code = false;
+  bool has_pattern = false;
+  const bool takes_repeats = !execution.call().moment.like_valkey;
   std::string pattern = "*";
   for (std::size_t i = 0; i < options.size(); ++i) {
-    if (is_word(options[i], "withcode")) {
+    if (is_word(options[i], "withcode") && (takes_repeats || !with_code)) {
       with_code = true;
-    } else if (!is_word(options[i], "libraryname")) {
+    } else if (!is_word(options[i], "libraryname") ||
+               (std::exchange(has_pattern, true) && !takes_repeats)) {
       return error("Unknown argument " + printable(options[i]));
     } else if (++i < options.size()) {
       pattern = lower_case(options[i]);

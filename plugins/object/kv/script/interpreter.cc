@@ -27,6 +27,35 @@ int refuse_unknown_global(lua_State* lua) {
   return luaL_error(lua, "Script attempted to access nonexistent global variable '%s'", name);
 }
 
+/// Applies to the table on top of the stack.
+void refuse_unknown_names(lua_State* lua) {
+  lua_newtable(lua);
+  lua_pushcfunction(lua, refuse_unknown_global);
+  lua_setfield(lua, -2, "__index");
+  lua_setmetatable(lua, -2);
+}
+
+/// All that Valkey lets a library use while it is loaded.
+void push_loading_globals(lua_State* lua) {
+  lua_newtable(lua);
+  lua_newtable(lua);
+  lua_getglobal(lua, "redis");
+  for (const char* const name : {"register_function", "log", "LOG_DEBUG", "LOG_VERBOSE",
+                                 "LOG_NOTICE", "LOG_WARNING", "REDIS_VERSION", "REDIS_VERSION_NUM",
+                                 "SERVER_NAME", "VALKEY_VERSION", "VALKEY_VERSION_NUM"}) {
+    lua_getfield(lua, -1, name);
+    lua_setfield(lua, -3, name);
+  }
+  lua_pop(lua, 1);
+  refuse_unknown_names(lua);
+  make_read_only(lua);
+  lua_pushvalue(lua, -1);
+  lua_setfield(lua, -3, "redis");
+  lua_setfield(lua, -2, "server");
+  refuse_unknown_names(lua);
+  make_read_only(lua);
+}
+
 /// The error on top of the stack, with its code. No code of the script runs.
 std::string error_text(lua_State* lua) {
   const bool has_code = lua_istable(lua, -1);
@@ -44,7 +73,8 @@ std::string error_text(lua_State* lua) {
 
 class Interpreter::Impl {
  public:
-  Impl() : lua_(lua_newstate(Meter::allocate, &meter_)) {
+  explicit Impl(bool like_valkey)
+      : redis_{.like_valkey = like_valkey}, lua_(lua_newstate(Meter::allocate, &meter_)) {
     PARLEY_ASSERT(lua_ != nullptr);
     protect([this] { open_libraries(); });
   }
@@ -134,10 +164,7 @@ void Interpreter::Impl::open_libraries() {
   lua_pushvalue(lua_, -1);
   lua_setfield(lua_, -3, "_G");
   lua_replace(lua_, LUA_GLOBALSINDEX);
-  lua_newtable(lua_);
-  lua_pushcfunction(lua_, refuse_unknown_global);
-  lua_setfield(lua_, -2, "__index");
-  lua_setmetatable(lua_, -2);
+  refuse_unknown_names(lua_);
   globals_ = luaL_ref(lua_, LUA_REGISTRYINDEX);
 
   lua_newtable(lua_);
@@ -194,7 +221,7 @@ void Interpreter::Impl::set_keys_and_arguments() {
 void Interpreter::Impl::reset(std::uint64_t seed) {
   if (libraries_.objects_named > 0) forget_object_names(lua_);
   libraries_ = {.random = seed};
-  redis_ = {};
+  redis_ = {.like_valkey = redis_.like_valkey};
   error_position_.clear();
 }
 
@@ -211,6 +238,10 @@ std::optional<CommandReply> Interpreter::Impl::run_library(const Script& library
   lua_setfield(lua_, LUA_REGISTRYINDEX, callbacks_key);
   redis_.functions = &functions;
   redis_.has_earlier_errors = library.has_earlier_errors;
+  // A stored library may predate these checks, so the calls of its functions omit them.
+  redis_.checks_library = redis_.like_valkey && library.function.empty();
+  redis_.checks_library ? push_loading_globals(lua_) : lua_pushvalue(lua_, LUA_GLOBALSINDEX);
+  lua_setfenv(lua_, -2);
   const bool ok = meter_.succeeded(lua_pcall(lua_, 0, 0, 0));
   redis_.functions = nullptr;
   if (!ok) return error("Error registering functions: " + error_text(lua_));
@@ -286,7 +317,7 @@ CommandReply Interpreter::Impl::run(const Invocation& invocation, Budget& budget
   push_string_list(lua_, invocation.keys);
   push_string_list(lua_, invocation.arguments);
   if (!is_function) set_keys_and_arguments();
-  redis_ = {.commands = &invocation.commands};
+  redis_ = {.commands = &invocation.commands, .like_valkey = redis_.like_valkey};
   if (meter_.succeeded(lua_pcall(lua_, is_function ? 2 : 0, 1, handler))) {
     return reply_of_top(lua_, redis_.resp3);
   }
@@ -298,10 +329,14 @@ CommandReply Interpreter::Impl::run(const Invocation& invocation, Budget& budget
 Interpreter::Interpreter() = default;
 Interpreter::~Interpreter() = default;
 
+void Interpreter::set_like_valkey(bool like_valkey) {
+  if (std::exchange(like_valkey_, like_valkey) != like_valkey) impl_.reset();
+}
+
 template <class Work>
 void Interpreter::with_state(Budget& budget, Work&& work) {
   if (budget.is_exceeded()) return;
-  if (impl_ == nullptr) impl_ = std::make_unique<Impl>();
+  if (impl_ == nullptr) impl_ = std::make_unique<Impl>(like_valkey_);
   impl_->metered(budget, work);
   // An exceeded budget interrupts Lua at any allocation, so the state is not used again.
   if (budget.is_exceeded() || !impl_->shrink(idle_bytes_max(budget))) impl_.reset();

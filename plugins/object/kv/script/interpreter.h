@@ -90,6 +90,8 @@ class Interpreter {
   Interpreter();
   ~Interpreter();
 
+  /// As Moment::like_valkey. A change discards the compiled scripts.
+  void set_like_valkey(bool like_valkey);
   /// Returns the error if the script does not compile.
   std::optional<CommandReply> compile(const Script& script, Budget& budget);
   /// Runs a library to learn its functions. Returns the error if that fails.
@@ -104,6 +106,7 @@ class Interpreter {
   void with_state(Budget& budget, Work&& work);
 
   std::unique_ptr<Impl> impl_;  ///< Null until it is needed.
+  bool like_valkey_ = false;
 };
 
 }  // namespace parley::kv::script

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <vector>
 
+#include "plugins/kit/object/valkey_compatibility.h"
 #include "plugins/object/kv/script/libraries.h"
 
 namespace parley::kv::script {
@@ -13,9 +14,43 @@ constexpr std::size_t description_size_max = 1'024;
 constexpr int log_level_max = 3;
 constexpr int replication_flags_max = 3;
 
+/// How errors begin in Redis 7.0, and in Valkey 9.
+constexpr std::pair<std::string_view, std::string_view> valkey_wordings[] = {
+    {"ERR Unknown Redis command", "ERR Unknown command"},
+    {"ERR Wrong number of args calling Redis", "ERR Wrong number of args calling"},
+    {"ERR This Redis command", "ERR This Valkey command"},
+    {"ERR Lua redis lib command", "ERR Command"},
+    {"ERR Please specify at least one argument for this redis lib",
+     "ERR Please specify at least one argument for this"},
+    {"ERR Invalid debug level", "ERR Invalid log level"},
+    {"ERR Library names", "ERR Function names"},
+    {"ERR redis.set_repl() requires two arguments", "ERR redis.set_repl() requires one argument"}};
+
+void use_valkey_wording(std::string& text) {
+  for (const auto& [earlier, later] : valkey_wordings) {
+    if (text.starts_with(earlier)) text.replace(0, earlier.size(), later);
+  }
+}
+
+/// A script that uses RESP2 gets scores as text.
+void print_scores(CommandReply& reply) {
+  if (const double* const score = std::get_if<double>(&reply.value)) {
+    reply = {valkey::number_text(*score)};
+  } else if (auto* const items = std::get_if<CommandReply::Array>(&reply.value)) {
+    std::ranges::for_each(*items, print_scores);
+  }
+}
+
 /// Raises an error table, which reaches the client without a position in front of its code.
 [[noreturn]] void raise_reply(lua_State* lua, const std::string& text) {
-  push_field_table(lua, "err", "ERR " + text);
+  std::string whole = "ERR " + text;
+  if (upvalue_of<RedisState>(lua).like_valkey) {
+    use_valkey_wording(whole);
+    constexpr std::string_view table = "redis.";
+    if (const std::size_t at = whole.find(table); at != std::string::npos)
+      whole.replace(at, table.size(), "server.");
+  }
+  push_field_table(lua, "err", whole);
   raise_top(lua);
 }
 
@@ -33,7 +68,10 @@ CommandReply run_arguments(lua_State* lua) {
   std::size_t size = 0;
   for (int i = 1; i <= count; ++i) {
     if (lua_type(lua, i) == LUA_TNUMBER) {
-      push_text(lua, exact_text_of(lua_tonumber(lua, i)));
+      const double number = lua_tonumber(lua, i);
+      // Adding zero turns -0 into 0.
+      push_text(lua, upvalue_of<RedisState>(lua).like_valkey ? valkey::number_text(number + 0.0)
+                                                             : exact_text_of(number));
       lua_replace(lua, i);
     } else if (lua_type(lua, i) != LUA_TSTRING) {
       return error("Lua redis lib command arguments must be strings or integers");
@@ -46,7 +84,12 @@ CommandReply run_arguments(lua_State* lua) {
 
 template <bool Raises>
 int call_command(lua_State* lua) {
-  const CommandReply reply = run_arguments(lua);
+  CommandReply reply = run_arguments(lua);
+  if (const RedisState& state = upvalue_of<RedisState>(lua); state.like_valkey) {
+    if (auto* const failure = std::get_if<CommandReply::Failure>(&reply.value))
+      use_valkey_wording(failure->text);
+    if (!state.resp3) print_scores(reply);
+  }
   lua_settop(lua, 0);
   push_reply(lua, reply, upvalue_of<RedisState>(lua).resp3);
   if (Raises && std::holds_alternative<CommandReply::Failure>(reply.value)) raise_top(lua);
@@ -138,6 +181,16 @@ void check_named_arguments(lua_State* lua) {
     raise_reply(lua, "callback argument given to redis.register_function must be a function");
 }
 
+void check_argument_names(lua_State* lua) {
+  for (lua_pushnil(lua); lua_next(lua, 1) != 0; lua_pop(lua, 1)) {
+    const std::string_view name = lua_type(lua, -2) == LUA_TSTRING ? text_at(lua, -2) : "";
+    if (name != "function_name" && name != "callback" && name != "description" && name != "flags")
+      raise_reply(lua, "unknown argument given to redis.register_function");
+    if (name == "description" && lua_isstring(lua, -1) == 0)
+      raise_reply(lua, "description argument given to redis.register_function must be a string");
+  }
+}
+
 /// Reads the description and the flags from the table of named arguments, and replaces that with
 /// the name and the callback.
 void take_named_arguments(lua_State* lua, Function& function) {
@@ -145,6 +198,7 @@ void take_named_arguments(lua_State* lua, Function& function) {
     lua_pushstring(lua, name);
     lua_rawget(lua, 1);
   };
+  if (upvalue_of<RedisState>(lua).checks_library) check_argument_names(lua);
   push_field("function_name");
   push_field("callback");
   const bool has_earlier_errors = upvalue_of<RedisState>(lua).has_earlier_errors;
@@ -251,17 +305,24 @@ void push_redis_library(lua_State* lua, RedisState& state) {
                  {"status_reply", make_status_reply}},
                 &state);
   constexpr std::pair<const char*, int> constants[] = {
-      {"LOG_DEBUG", 0},  {"LOG_VERBOSE", 1},
-      {"LOG_NOTICE", 2}, {"LOG_WARNING", 3},
-      {"REPL_NONE", 0},  {"REPL_AOF", 1},
-      {"REPL_SLAVE", 2}, {"REPL_REPLICA", 2},
-      {"REPL_ALL", 3},   {"REDIS_VERSION_NUM", 0x070000}};
+      {"LOG_DEBUG", 0},   {"LOG_VERBOSE", 1},  {"LOG_NOTICE", 2},
+      {"LOG_WARNING", 3}, {"REPL_NONE", 0},    {"REPL_AOF", 1},
+      {"REPL_SLAVE", 2},  {"REPL_REPLICA", 2}, {"REPL_ALL", 3}};
   for (const auto& [name, value] : constants) {
     lua_pushnumber(lua, value);
     lua_setfield(lua, -2, name);
   }
-  lua_pushliteral(lua, "7.0.0");
-  lua_setfield(lua, -2, "REDIS_VERSION");
+  const auto set_version = [&](const std::string& name, const char* text, int number) {
+    lua_pushnumber(lua, number);
+    lua_setfield(lua, -2, (name + "_NUM").c_str());
+    lua_pushstring(lua, text);
+    lua_setfield(lua, -2, name.c_str());
+  };
+  if (!state.like_valkey) return set_version("REDIS_VERSION", "7.0.0", 0x070000);
+  set_version("REDIS_VERSION", valkey::redis_version, valkey::redis_version_number);
+  set_version("VALKEY_VERSION", valkey::version, valkey::version_number);
+  lua_pushliteral(lua, "valkey");
+  lua_setfield(lua, -2, "SERVER_NAME");
 }
 
 }  // namespace parley::kv::script

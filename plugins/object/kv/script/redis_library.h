@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The library `redis`, and the conversions between replies and Lua values, by the rules of
-// Redis 7.0.
+// Redis 7.0 or Valkey 9.
 #pragma once
 
 #include "plugins/object/kv/script/interpreter.h"
@@ -16,6 +16,8 @@ struct RedisState {
   std::vector<Function>* functions = nullptr;
   bool resp3 = false;               ///< Set by `redis.setresp`.
   bool has_earlier_errors = false;  ///< As in Script.
+  bool like_valkey = false;
+  bool checks_library = false;  ///< As strictly as Valkey does.
 };
 
 inline constexpr const char* callbacks_key = "parley.callbacks";

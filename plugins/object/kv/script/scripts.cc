@@ -46,6 +46,10 @@ std::optional<CommandReply> check_script(Execution& execution, std::string_view 
                                          std::string_view text) {
   const Source source{text};
   std::optional<Flags> flags;
+  if (execution.call().moment.like_valkey && !source.shebang.empty() && !source.body.empty() &&
+      source.shebang[0] != "#!lua")
+    return error("Could not find scripting engine '" + printable(source.shebang[0].substr(2)) +
+                 "'");
   if (auto wrong = read_shebang(source, flags)) return wrong;
   return execution.interpreter().compile({sha, source.body}, execution.budget());
 }
@@ -139,6 +143,16 @@ CommandReply manage_scripts(Execution& execution) {
       found.push_back(number_reply(script_named(execution, sha).get() != nullptr ? 1 : 0));
     }
     return rest.empty() ? wrong_arity("script|exists") : CommandReply{std::move(found)};
+  }
+  if (is_word(what, "show") && execution.call().state.cluster_version >= valkey::cluster_version) {
+    if (rest.size() != 1) return wrong_arity("script|show");
+    // No rule can name this subcommand, so none could forbid it.
+    if (!execution.call().moment.user.empty())
+      return {CommandReply::Failure{"NOPERM only the default user may run 'script|show'"}};
+    const EntryPointer script = script_named(execution, rest[0]);
+    if (script.get() == nullptr) return {CommandReply::Failure{"NOSCRIPT No matching script."}};
+    return execution.hold(cost::growing(script->value().size())) ? text_reply(script->value())
+                                                                 : CommandReply{};
   }
   if (is_word(what, "flush")) {
     if (!is_flush_mode(rest)) return error("SCRIPT FLUSH only support SYNC|ASYNC option");

@@ -133,7 +133,7 @@ int seed_random_numbers(lua_State* lua) {
 }
 
 int read_processor_time(lua_State* lua) {
-  charge(lua, 100);
+  charge(lua, 10);
   lua_pushnumber(lua, std::chrono::duration<double>{Meter::of(lua).elapsed()}.count());
   return 1;
 }

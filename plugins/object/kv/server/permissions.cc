@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "plugins/object/kv/server/catalog.h"
+#include "plugins/object/kv/server/database_rules.h"
 #include "plugins/object/kv/server/patterns.h"
 
 namespace parley::kv::server {
@@ -12,11 +13,28 @@ namespace {
 /// A command, with all that the selectors ask about it.
 struct AccessRequest {
   Words words;
+  std::size_t database;
   std::string full_name = full_name_of(words);
   std::string name = full_name.substr(0, full_name.find('|'));
   Categories categories = categories_of(full_name);
   std::vector<KeyUse> keys = key_uses_of(name, words);
 };
+
+bool permits_databases(std::string_view rules, const AccessRequest& request) {
+  Databases permitted;
+  parse_database_rule(database_rule_in(rules), permitted);
+  if (permitted.all()) return true;
+  Databases used = databases_named_by(request.name, request.words);
+  const bool uses_data =
+      !request.keys.empty() || (request.categories & categories_named("keyspace read write")) != 0;
+  if (uses_data && request.name != "swapdb") used.set(request.database);
+  return (used & ~permitted).none();
+}
+
+std::string valkey_denial(const Denial& denial, std::string_view user) {
+  take_token(user, ':');
+  return valkey::denial_text(printable(user), denial.reason_name(), denial.object);
+}
 
 bool permits_command(std::string_view rules, const AccessRequest& request) {
   bool permits = false;
@@ -64,6 +82,8 @@ bool permits_channel(std::string_view rules, std::string_view name, bool is_patt
 std::optional<Denial> selector_denial(std::string_view rules, const AccessRequest& request,
                                       std::uint64_t& steps) {
   using Reason = Denial::Reason;
+  if (!permits_databases(rules, request))
+    return Denial{Reason::Database, printable(request.full_name)};
   if (!permits_command(rules, request))
     return Denial{Reason::Command, printable(request.full_name)};
   for (const KeyUse& use : request.keys) {
@@ -83,10 +103,13 @@ std::optional<Denial> selector_denial(std::string_view rules, const AccessReques
 }  // namespace
 
 std::string_view Denial::reason_name() const {
+  if (reason == Reason::Database) return "database";
   return reason == Reason::Command ? "command" : reason == Reason::Key ? "key" : "channel";
 }
 
-CommandReply Denial::for_client() const {
+CommandReply Denial::for_client(const Moment& moment) const {
+  if (moment.like_valkey || reason == Reason::Database)
+    return {CommandReply::Failure{"NOPERM " + valkey_denial(*this, moment.user)}};
   const std::string action =
       reason == Reason::Command
           ? "run the '" + object + "' command"
@@ -94,7 +117,9 @@ CommandReply Denial::for_client() const {
   return {CommandReply::Failure{"NOPERM this user has no permissions to " + action}};
 }
 
-CommandReply Denial::for_script() const {
+CommandReply Denial::for_script(const Moment& moment) const {
+  if (moment.like_valkey || reason == Reason::Database)
+    return error("ACL failure in script: " + valkey_denial(*this, moment.user));
   const std::string action =
       reason == Reason::Command ? "run this command or subcommand"
       : reason == Reason::Key ? "access at least one of the keys mentioned in the command arguments"
@@ -102,9 +127,12 @@ CommandReply Denial::for_script() const {
   return error("The user executing the script can't " + action);
 }
 
-std::optional<Denial> denial_by(std::string_view record, Words words, std::uint64_t& steps) {
-  const AccessRequest request{words};
-  std::optional<Denial> reported = Denial{Denial::Reason::Command, printable(request.full_name)};
+std::optional<Denial> denial_by(std::string_view record, Words words, std::size_t database,
+                                std::uint64_t& steps) {
+  const AccessRequest request{words, database};
+  const auto least =
+      database_rule_in(record).empty() ? Denial::Reason::Command : Denial::Reason::Database;
+  std::optional<Denial> reported = Denial{least, printable(request.full_name)};
   std::uint64_t own_steps = cost::of_parsing(record.size());
   for (take_token(record, '\n'); !record.empty() && reported;) {
     std::optional<Denial> denial = selector_denial(take_token(record, '\n'), request, own_steps);
@@ -114,14 +142,15 @@ std::optional<Denial> denial_by(std::string_view record, Words words, std::uint6
   return reported;
 }
 
-std::optional<Denial> denial_of(const Call& call, Words words, std::uint64_t& steps) {
+std::optional<Denial> denial_of(const Call& call, Words words, std::size_t database,
+                                std::uint64_t& steps) {
   std::string_view name = call.moment.user;
   if (name.empty()) return std::nullopt;
   // The id tells a deleted user from a later one with the same name.
   const std::int64_t id = parse_integer(take_token(name, ':')).value_or(-1);
   const Entry* const user = call.state.users.find(0, name);
   const bool exists = user != nullptr && std::cmp_equal(user->version(), id);
-  return denial_by(exists ? user->value() : "", words, steps);
+  return denial_by(exists ? user->value() : "", words, database, steps);
 }
 
 bool permits_subscription(std::string_view record, std::string_view name, bool is_pattern) {

@@ -10,20 +10,22 @@ namespace parley::kv::server {
 
 struct Denial {
   /// With several selectors, the last of these that occurs is reported.
-  enum class Reason : std::uint8_t { Command, Key, Channel };
+  enum class Reason : std::uint8_t { Database, Command, Key, Channel };
 
   Reason reason;
   std::string object;  ///< The name of the command, the key or the channel.
 
   std::string_view reason_name() const;
-  CommandReply for_client() const;
-  CommandReply for_script() const;
+  CommandReply for_client(const Moment& moment) const;
+  CommandReply for_script(const Moment& moment) const;
 };
 
 /// Adds its work to `steps`. Precondition: there is a word.
-std::optional<Denial> denial_by(std::string_view record, Words words, std::uint64_t& steps);
+std::optional<Denial> denial_by(std::string_view record, Words words, std::size_t database,
+                                std::uint64_t& steps);
 /// The same for Moment::user, who may have been deleted.
-std::optional<Denial> denial_of(const Call& call, Words words, std::uint64_t& steps);
+std::optional<Denial> denial_of(const Call& call, Words words, std::size_t database,
+                                std::uint64_t& steps);
 /// Whether the user may stay subscribed to the channel or pattern.
 bool permits_subscription(std::string_view record, std::string_view name, bool is_pattern);
 

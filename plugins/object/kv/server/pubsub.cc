@@ -153,6 +153,9 @@ CommandReply run_parley_track(Call& call) {
     state.events.append({.kind = ObjectEvent::Kind::AllChanged, .revision = state.version});
   }
   state.audience.renew_tracking(call.keys.now_ms());
+  // A gateway that has received this read of no key has received all earlier changes.
+  if (state.cluster_version >= version_with_tracking_marks)
+    state.events.append({.kind = ObjectEvent::Kind::KeyRead, .revision = state.version});
   return number_reply(state.version);
 }
 

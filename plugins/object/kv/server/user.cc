@@ -37,6 +37,7 @@ std::string_view Selector::apply(std::string_view rule) {
   if (rule[0] == '~' || rule[0] == '%') return add_keys(rule);
   if (rule[0] == '&') return add_channels(rule);
   if (rule[0] == '+' || rule[0] == '-') return add_commands(lower_case(rule));
+  if (takes_databases_ && is_database_rule(rule)) return parse_database_rule(rule, databases_);
   if (!is_word(rule, "resetkeys") && !is_word(rule, "resetchannels")) return bad_rule;
   (is_word(rule, "resetkeys") ? keys_ : channels_).clear();
   return {};
@@ -99,17 +100,22 @@ std::string Selector::text() const {
   std::vector<std::string> rules = keys_;
   if (channels_.empty() || channels_[0] != "&*") rules.emplace_back("resetchannels");
   rules.insert(rules.end(), channels_.begin(), channels_.end());
+  if (!databases_.all()) rules.push_back(print_database_rule(databases_));
   rules.insert(rules.end(), commands_.begin(), commands_.end());
   return joined_rules(rules);
 }
 
-CommandReply::Map Selector::fields() const {
-  return {{text_reply("commands"), text_reply(joined_rules(commands_))},
-          {text_reply("keys"), text_reply(joined_rules(keys_))},
-          {text_reply("channels"), text_reply(joined_rules(channels_))}};
+CommandReply::Map Selector::fields(bool with_databases) const {
+  CommandReply::Map all{{text_reply("commands"), text_reply(joined_rules(commands_))},
+                        {text_reply("keys"), text_reply(joined_rules(keys_))},
+                        {text_reply("channels"), text_reply(joined_rules(channels_))}};
+  if (with_databases || !databases_.all())
+    all.emplace_back(text_reply("databases"),
+                     text_reply(databases_.none() ? "" : print_database_rule(databases_)));
+  return all;
 }
 
-User::User(std::string_view record) {
+User::User(std::string_view record, bool takes_databases) : takes_databases_(takes_databases) {
   for (int line = 0; line < 2; ++line) {
     for (std::string_view rules = take_token(record, '\n'); !rules.empty();)
       apply(take_token(rules));
@@ -146,9 +152,9 @@ std::string_view User::apply(std::string_view rule) {
     takes_any_password_ = is_word(rule, "nopass");
     hashes_.clear();
   } else if (is_word(rule, "reset")) {
-    *this = User{""};
+    *this = User{"", takes_databases_};
   } else if (is_word(rule, "clearselectors")) {
-    selectors_.resize(1);
+    selectors_.erase(selectors_.begin() + 1, selectors_.end());
   } else if (!is_word(rule, "sanitize-payload") && !is_word(rule, "skip-sanitize-payload")) {
     // Those two have no effect, because RESTORE checks every payload.
     return selectors_.front().apply(rule);
@@ -173,7 +179,7 @@ std::string_view User::change_password(std::string_view rule) {
 }
 
 std::string_view User::add_selector(std::string_view rules) {
-  Selector& selector = selectors_.emplace_back();
+  Selector& selector = selectors_.emplace_back(takes_databases_);
   std::string_view wrong;
   while (!rules.empty() && wrong.empty()) wrong = selector.apply(take_token(rules));
   return wrong;
@@ -211,18 +217,18 @@ std::string User::description() const {
   return text;
 }
 
-CommandReply User::fields() const {
+CommandReply User::fields(bool with_databases) const {
   CommandReply::Array flags{text_reply(is_enabled_ ? "on" : "off")};
   if (takes_any_password_) flags.push_back(text_reply("nopass"));
   CommandReply::Array hashes(hashes_.size());
   std::ranges::transform(hashes_, hashes.begin(), text_reply);
   CommandReply::Array selectors;
   for (const Selector& selector : std::span{selectors_}.subspan(1))
-    selectors.push_back({selector.fields()});
+    selectors.push_back({selector.fields(with_databases)});
   CommandReply::Map all;
   all.emplace_back(text_reply("flags"), CommandReply{std::move(flags), CommandReply::Shape::Set});
   all.emplace_back(text_reply("passwords"), CommandReply{std::move(hashes)});
-  for (auto& field : selectors_.front().fields()) all.push_back(std::move(field));
+  for (auto& field : selectors_.front().fields(with_databases)) all.push_back(std::move(field));
   all.emplace_back(text_reply("selectors"), CommandReply{std::move(selectors)});
   return {std::move(all)};
 }

@@ -10,24 +10,28 @@
 #include <string>
 #include <vector>
 
-#include "plugins/object/kv/arguments.h"
+#include "plugins/object/kv/server/database_rules.h"
 
 namespace parley::kv::server {
 
 /// A command is permitted if one selector permits its name, all its keys and all its channels.
 class Selector {
  public:
+  explicit Selector(bool takes_databases) : takes_databases_(takes_databases) {}
+
   /// Returns what is wrong with the rule, or nothing.
   std::string_view apply(std::string_view rule);
   std::string text() const;
   /// The fields of ACL GETUSER.
-  CommandReply::Map fields() const;
+  CommandReply::Map fields(bool with_databases) const;
 
  private:
   std::string_view add_keys(std::string_view rule);
   std::string_view add_channels(std::string_view rule);
   std::string_view add_commands(std::string_view rule);
 
+  bool takes_databases_;
+  Databases databases_ = ~Databases{};
   std::vector<std::string> keys_;
   std::vector<std::string> channels_;
   std::vector<std::string> commands_{"-@all"};  ///< The last one that concerns a command decides.
@@ -37,8 +41,9 @@ class User {
  public:
   static constexpr std::size_t record_size_max = std::size_t{16} << 10;
 
-  /// An empty record gives a new user, who may do nothing.
-  explicit User(std::string_view record);
+  /// An empty record gives a new user, who may do nothing. Without `takes_databases`, a rule about
+  /// databases is an error.
+  explicit User(std::string_view record, bool takes_databases = true);
 
   /// Returns the error of ACL SETUSER. Passwords must be given as hashes.
   std::optional<CommandReply> apply_all(Words rules);
@@ -48,7 +53,7 @@ class User {
   /// The rules as ACL LIST shows them.
   std::string description() const;
   /// The reply to ACL GETUSER.
-  CommandReply fields() const;
+  CommandReply fields(bool with_databases) const;
 
  private:
   std::string_view apply(std::string_view rule);
@@ -56,10 +61,11 @@ class User {
   std::string_view add_selector(std::string_view rules);
   std::string login_text() const;
 
+  bool takes_databases_;
   bool is_enabled_ = false;
   bool takes_any_password_ = false;
   std::vector<std::string> hashes_;
-  std::vector<Selector> selectors_{Selector{}};
+  std::vector<Selector> selectors_{Selector{takes_databases_}};
 };
 
 /// SHA-256, in hexadecimal.

@@ -48,7 +48,7 @@ CommandReply set_user(Call& call, std::string_view name, Words rules) {
   for (const std::string_view rule : rules) size += rule.size();
   if (size > User::record_size_max) return rules_too_long();
   if (!may_parse(call, size + before.size())) return {};
-  User user{before};
+  User user{before, state.cluster_version >= version_with_valkey_data};
   if (std::optional<CommandReply> wrong = user.apply_all(rules)) return *std::move(wrong);
   const std::string record = user.record();
   if (record.size() > User::record_size_max) return rules_too_long();
@@ -92,21 +92,25 @@ CommandReply list_users(Call& call, const Tree& users, bool with_rules) {
 
 std::optional<Denial> metered_denial(Call& call, std::string_view record, Words words) {
   std::uint64_t steps = 0;
-  std::optional<Denial> denial = denial_by(record, words, steps);
+  std::optional<Denial> denial = denial_by(record, words, call.keys.database(), steps);
   call.meter.record(steps);
   return denial;
 }
 
-CommandReply dry_run(Call& call, std::string_view record, Words words) {
+CommandReply dry_run(Call& call, const Entry& user, Words words) {
   if (categories_of(full_name_of(words)) == 0)
     return error("Command '" + printable(words[0]) + "' not found");
   const CommandSpec* const spec = find_command(words[0]);
   if (spec != nullptr && !has_arity(*spec, words.size())) return wrong_arity(spec->name);
-  const std::optional<Denial> denial = metered_denial(call, record, words);
+  const std::optional<Denial> denial = metered_denial(call, user.value(), words);
   if (!denial) return ok_reply();
   const char* const verb = denial->reason == Denial::Reason::Command ? "run" : "access";
-  return {std::string{"This user has no permissions to "} + verb + " the '" + denial->object +
-          "' " + std::string{denial->reason_name()}};
+  const std::string subject =
+      call.moment.like_valkey ? "User " + std::string{user.key()} : "This user";
+  if (denial->reason == Denial::Reason::Database)
+    return {subject + " has no permissions to access database"};
+  return {subject + " has no permissions to " + verb + " the '" + denial->object + "' " +
+          std::string{denial->reason_name()}};
 }
 
 CommandReply category_reply(Call& call, Words category) {
@@ -160,11 +164,13 @@ CommandReply run_parley_users(Call& call) {
   const Entry* const user = users.find(0, words[1]);
   if (is_word(words[0], "getuser")) {
     if (user == nullptr || !may_parse(call, user->value().size())) return {};
-    return call.take_room(4 * user->value().size()) ? User{user->value()}.fields() : call.no_room();
+    return call.take_room(4 * user->value().size())
+               ? User{user->value()}.fields(call.moment.like_valkey)
+               : call.no_room();
   }
   if (!is_word(words[0], "dryrun") || words.size() < 3) return syntax_error();
   if (user == nullptr) return error("User '" + printable(words[1]) + "' not found");
-  return dry_run(call, user->value(), words.subspan(2));
+  return dry_run(call, *user, words.subspan(2));
 }
 
 // PARLEY.RULES CAT [category] | HASH password | LOGIN record password | CHECK record word+ |
@@ -185,7 +191,7 @@ CommandReply run_parley_rules(Call& call) {
   const std::optional<Denial> denial = metered_denial(call, words[0], words.subspan(1));
   if (!denial) return ok_reply();
   return {CommandReply::Array{text_reply(denial->reason_name()), text_reply(denial->object),
-                              denial->for_client()}};
+                              denial->for_client(call.moment)}};
 }
 
 }  // namespace parley::kv::server

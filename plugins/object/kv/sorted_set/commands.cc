@@ -135,8 +135,9 @@ CommandReply blocking_pop_member(Call& call, bool lowest) {
 }
 
 /// ZSCAN returns scores as strings. Of a small set, Redis prints large integers in full.
-std::string scanned_score(const Entry& member, bool is_small) {
+std::string scanned_score(const Call& call, const Entry& member, bool is_small) {
   const double score = SortedSet::score_of(member);
+  if (call.moment.like_valkey) return valkey::number_text(score);
   const bool in_full = is_small && std::abs(score) <= 0x1p62 && score == std::trunc(score);
   return in_full ? std::to_string(static_cast<std::int64_t>(score)) : format_double(score);
 }
@@ -230,7 +231,7 @@ CommandReply run_zscan(Call& call) {
   return scan_elements(
       call, {.by_hash = &set.value->by_member(),
              .all = elements_of(call.meter, set.value->tree(), {0, is_small ? size : 0}),
-             .second = [&](const Entry& member) { return scanned_score(member, is_small); },
+             .second = [&](const Entry& member) { return scanned_score(call, member, is_small); },
              .keys_only_option = "noscores"});
 }
 

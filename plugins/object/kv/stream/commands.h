@@ -125,6 +125,17 @@ class NewConsumerNotifier {
   std::size_t count_;
 };
 
+/// Records that the consumer has asked for entries, which Redis 7.0 does only if it gets some. Only
+/// a new consumer counts as a change of the key, so polling aborts no WATCH.
+inline void note_poll(const Call& call, Edit<Stream>& stream, std::uint64_t group,
+                      std::string_view consumer) {
+  if (!call.moment.like_valkey || call.meter.is_exceeded()) return;
+  const std::optional<Consumer> known = stream->find_consumer(group, consumer);
+  stream->see_consumer(group, consumer, call.keys.now_ms(),
+                       known ? known->active_ms : never_active);
+  if (!known) stream.set_changed(true);
+}
+
 /// What an XREAD or XREADGROUP reads. A malformed one has no keys.
 struct Sources {
   std::optional<std::string_view> group{};

@@ -5,7 +5,7 @@
 //   stream   = last_id max_deleted_id entries_added entries groups entry* group*
 //   entry    = id fields:bytes                                        by ID
 //   group    = name last_delivered entries_read+1 consumers pendings consumer* pending*   by name
-//   consumer = name seen_ms                                           by name
+//   consumer = name seen_ms | name seen_ms+2^63 active_ms+1           by name
 //   pending  = id index_of_consumer delivered_ms deliveries           by ID
 #include <string>
 
@@ -18,6 +18,7 @@ namespace {
 /// the header and the entries, and each further section one group.
 constexpr unsigned record_bits = 34;
 constexpr std::uint64_t record_mask = (std::uint64_t{1} << record_bits) - 1;
+constexpr std::uint64_t has_active_time = std::uint64_t{1} << 63;
 
 void write_id(Writer& out, Id id) {
   out.varint(id.ms);
@@ -58,7 +59,9 @@ void Stream::write_record(Writer& out, const Group& group, std::size_t index) co
   }
   const Consumer consumer = members[index - 1];
   out.text(consumer.name);
-  out.varint(static_cast<std::uint64_t>(consumer.seen_ms));
+  const bool differ = consumer.active_ms != consumer.seen_ms;
+  out.varint(static_cast<std::uint64_t>(consumer.seen_ms) | (differ ? has_active_time : 0));
+  if (differ) out.varint(static_cast<std::uint64_t>(consumer.active_ms) + 1);
 }
 
 std::uint64_t Stream::write(Writer& out, std::uint64_t position, std::size_t size) const {
@@ -118,7 +121,12 @@ bool Stream::read_group(PartReader& in, std::uint64_t charge_max) {
     const std::string_view next = text_of(in.bytes(name_size_max));
     if (i > 0 && name >= next) in.fail();
     name = next;
-    see_consumer(group, name, read_time(in));
+    const std::uint64_t first = in.varint();
+    const auto seen_ms = static_cast<std::int64_t>(first & ~has_active_time);
+    const bool differ = first >= has_active_time;
+    const std::int64_t active_ms = differ ? static_cast<std::int64_t>(in.varint() - 1) : seen_ms;
+    if (active_ms < never_active || (differ && active_ms == seen_ms)) in.fail();
+    see_consumer(group, name, seen_ms, active_ms);
   }
   Id previous;
   for (std::uint64_t i = 0; i < pending_count && goes_on(); ++i) {

@@ -251,6 +251,8 @@ CommandReply run_xsetid(Call& call) {
   if (stream.wrong_type()) return wrong_type();
   stream.set_changed(false);
   if (!stream.existed()) return no_such_key();
+  if (call.moment.like_valkey && counters.last_id < stream->counters().max_deleted_id)
+    return error("The ID specified in XSETID is smaller than current max_deleted_entry_id");
   if (stream->size() > 0 && counters.last_id < stream->items().back().id) {
     return error("The ID specified in XSETID is smaller than the target stream top item");
   }

@@ -84,7 +84,9 @@ CommandReply create_consumer(GroupChange& change) {
   if (!change.group) return no_group(words[2], words[3]);
   if (words[4].size() > name_size_max) return name_too_large();
   if (change.stream->find_consumer(change.group->number, words[4])) return number_reply(0);
-  change.stream->see_consumer(change.group->number, words[4], change.call.keys.now_ms());
+  const std::int64_t now_ms = change.call.keys.now_ms();
+  change.stream->see_consumer(change.group->number, words[4], now_ms,
+                              change.call.moment.like_valkey ? never_active : now_ms);
   change.stream.set_changed(true);
   return number_reply(1);
 }

@@ -71,6 +71,12 @@ CommandReply describe_consumers(Call& call, const Stream& stream) {
     out.add("name", text_reply(consumer.name));
     out.add("pending", number_reply(stream.pending_of_consumer(consumer.number).size()));
     out.add("idle", {std::max<std::int64_t>(call.keys.now_ms() - consumer.seen_ms, 0)});
+    if (call.moment.like_valkey) {
+      out.add("inactive",
+              {consumer.active_ms == never_active
+                   ? never_active
+                   : std::max<std::int64_t>(call.keys.now_ms() - consumer.active_ms, 0)});
+    }
     return out.finish();
   });
 }
@@ -92,6 +98,7 @@ CommandReply describe_consumer_fully(Call& call, const Stream& stream, const Con
   Description out{call, consumer.name};
   out.add("name", text_reply(consumer.name));
   out.add("seen-time", {consumer.seen_ms});
+  if (call.moment.like_valkey) out.add("active-time", {consumer.active_ms});
   out.add("pel-count", number_reply(pending.size()));
   out.add("pending", describe_each(pending.first(count), [&](const Pending& each) {
             if (!take_record_room(call)) return call.no_room();

@@ -267,7 +267,9 @@ CommandReply run_xclaim(Call& call) {
   }
   if (claim.consumer.size() > name_size_max) return name_too_large();
   const NewConsumerNotifier notifier{stream, group->number};
-  return claim_listed(call, stream, *group, claim, ids);
+  CommandReply reply = claim_listed(call, stream, *group, claim, ids);
+  if (!is_failure(reply)) note_poll(call, stream, group->number, claim.consumer);
+  return reply;
 }
 
 CommandReply run_xautoclaim(Call& call) {
@@ -296,7 +298,9 @@ CommandReply run_xautoclaim(Call& call) {
   if (!group) return no_key_or_group(words[1], words[2]);
   if (claim.consumer.size() > name_size_max) return name_too_large();
   const NewConsumerNotifier notifier{stream, group->number};
-  return claim_idle(call, stream, group->number, claim, {start, count});
+  CommandReply reply = claim_idle(call, stream, group->number, claim, {start, count});
+  if (!is_failure(reply)) note_poll(call, stream, group->number, claim.consumer);
+  return reply;
 }
 
 }  // namespace parley::kv::streams

@@ -13,6 +13,7 @@ namespace {
 
 struct Reading {
   bool in_group = false;
+  bool like_valkey = false;
   std::optional<std::string_view> group{};
   std::string_view consumer{};
   std::size_t count = SIZE_MAX;
@@ -24,6 +25,13 @@ struct Reading {
 CommandReply only_in_group(const char* option) {
   return error(std::string{"The "} + option +
                " option is only supported by XREADGROUP. You called XREAD instead.");
+}
+
+CommandReply unbalanced_streams(const Reading& reading) {
+  const bool names_group = reading.like_valkey && reading.in_group;
+  const std::string name = names_group ? "'xreadgroup'" : reading.like_valkey ? "'xread'" : "XREAD";
+  return error("Unbalanced " + name + " list of streams: for each stream key an ID or '" +
+               (names_group ? '>' : '$') + "' must be specified.");
 }
 
 std::optional<CommandReply> parse_reading(Words words, Reading& reading) {
@@ -39,11 +47,7 @@ std::optional<CommandReply> parse_reading(Words words, Reading& reading) {
       if (!count) return not_an_integer();
       reading.count = *count > 0 ? static_cast<std::size_t>(*count) : SIZE_MAX;
     } else if (rest.size() > 1 && is_word(rest[0], "streams")) {
-      if (rest.size() % 2 == 0) {
-        return error(
-            "Unbalanced XREAD list of streams: for each stream key an ID or '$' must be "
-            "specified.");
-      }
+      if (rest.size() % 2 == 0) return unbalanced_streams(reading);
       reading.keys = rest.subspan(1, rest.size() / 2);
       reading.ids = rest.last(rest.size() / 2);
     } else if (rest.size() > 2 && is_word(rest[0], "group")) {
@@ -144,7 +148,7 @@ CommandReply deliver_again(Call& call, const Reading& reading, Stream& stream, c
     }
   }
   const std::int64_t now_ms = call.keys.now_ms();
-  stream.see_consumer(group.number, reading.consumer, now_ms);
+  if (!call.moment.like_valkey) stream.see_consumer(group.number, reading.consumer, now_ms);
   for (const Pending& each : delivered) {
     stream.put_pending(group.number, {each.id, each.consumer, now_ms, each.deliveries + 1});
   }
@@ -169,6 +173,7 @@ CommandReply read_source(Call& call, const Reading& reading, std::string_view ke
   CommandReply reply = start ? deliver_again(call, reading, *stream, group, *start)
                              : deliver_new(call, reading, *stream, group);
   stream.set_changed(std::holds_alternative<CommandReply::Array>(reply.value));
+  if (!is_failure(reply)) note_poll(call, stream, group.number, reading.consumer);
   return reply;
 }
 
@@ -181,7 +186,7 @@ Sources sources_of(Words words) {
 }
 
 CommandReply run_xread(Call& call) {
-  Reading reading{.in_group = call.name == "xreadgroup"};
+  Reading reading{.in_group = call.name == "xreadgroup", .like_valkey = call.moment.like_valkey};
   if (auto wrong = parse_reading(call.words, reading)) return *std::move(wrong);
   const std::size_t names_size = reading.group.value_or("").size() + reading.consumer.size();
   if (!call.meter.spend(cost::of_bytes(names_size) * reading.keys.size())) return {};

@@ -74,7 +74,7 @@ Group Group::at(const Tree::Cursor& cursor) {
 
 Consumer Consumer::at(const Tree::Cursor& cursor) {
   return {cursor->key(), static_cast<std::int64_t>(unpacked(cursor->value(), 0)),
-          cursor->version()};
+          static_cast<std::int64_t>(unpacked(cursor->value(), 1)), cursor->version()};
 }
 
 Pending Pending::at(const Tree::Cursor& cursor) {
@@ -83,8 +83,10 @@ Pending Pending::at(const Tree::Cursor& cursor) {
 }
 
 std::uint64_t Stream::charged_bytes() const {
+  // The charge is part of the cluster version, and predates the second time of a consumer.
   return stream_charge + charge_of(entries_) + charge_of(groups_) + charge_of(consumers_) +
-         charge_of(names_) + pending_charge * pending_.size();
+         charge_of(names_) + pending_charge * pending_.size() -
+         sizeof(Consumer::active_ms) * consumers_.size();
 }
 
 Run<Item> Stream::items(Id from, Id to) const {
@@ -190,14 +192,22 @@ std::string_view Stream::consumer_name(std::uint64_t consumer) const {
   return names_.lower_bound(consumer)->value();
 }
 
-std::uint64_t Stream::see_consumer(std::uint64_t group, std::string_view name,
-                                   std::int64_t now_ms) {
+std::uint64_t Stream::see_consumer(std::uint64_t group, std::string_view name, std::int64_t seen_ms,
+                                   std::optional<std::int64_t> active_ms) {
+  const std::int64_t active = active_ms.value_or(seen_ms);
   const std::optional<Consumer> known = find_consumer(group, name);
-  if (known && known->seen_ms == now_ms) return known->number;
+  if (known && known->seen_ms == seen_ms && known->active_ms == active) return known->number;
   const std::uint64_t number = known ? known->number : ++last_number_;
   if (!known) names_.put(number, EntryPointer::make({}, name));
-  consumers_.put(group, EntryPointer::make(name, packed(now_ms).view(), number));
+  consumers_.put(group, EntryPointer::make(name, packed(seen_ms, active).view(), number));
   return number;
+}
+
+bool Stream::has_active_times() const {
+  for (const Consumer consumer : Run<Consumer>{consumers_, 0, consumers_.size()}) {
+    if (consumer.active_ms != consumer.seen_ms) return true;
+  }
+  return false;
 }
 
 void Stream::erase_consumer(std::uint64_t group, const Consumer& consumer) {
@@ -248,7 +258,8 @@ void Stream::shift_times(std::int64_t by_ms) {
   const Stream before = *this;
   for (const Group group : before.groups()) {
     for (const Consumer consumer : before.consumers(group.number)) {
-      see_consumer(group.number, consumer.name, shifted(consumer.seen_ms));
+      see_consumer(group.number, consumer.name, shifted(consumer.seen_ms),
+                   consumer.active_ms == never_active ? never_active : shifted(consumer.active_ms));
     }
     for (Pending pending : before.pending_of_group(group.number)) {
       pending.delivered_ms = shifted(pending.delivered_ms);

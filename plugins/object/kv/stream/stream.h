@@ -26,6 +26,7 @@ inline constexpr std::size_t fields_size_max = std::size_t{96} << 20;
 /// Two trees hold each pending entry, which has four numbers.
 inline constexpr std::uint64_t pending_charge = 2 * element_charge + 32;
 inline constexpr std::int64_t unknown_count = -1;
+inline constexpr std::int64_t never_active = -1;
 
 // The views in the following structs are valid until the stream changes.
 
@@ -50,6 +51,7 @@ struct Group {
 struct Consumer {
   std::string_view name;
   std::int64_t seen_ms;
+  std::int64_t active_ms;  ///< When it last got an entry. Without Moment::like_valkey, `seen_ms`.
   std::uint64_t number;
 
   static Consumer at(const Tree::Cursor& cursor);
@@ -161,7 +163,10 @@ class Stream final : public Collection {
   std::optional<Consumer> find_consumer(std::uint64_t group, std::string_view name) const;
   std::string_view consumer_name(std::uint64_t consumer) const;
   /// Creates the consumer if necessary, and returns its number.
-  std::uint64_t see_consumer(std::uint64_t group, std::string_view name, std::int64_t now_ms);
+  std::uint64_t see_consumer(std::uint64_t group, std::string_view name, std::int64_t seen_ms,
+                             std::optional<std::int64_t> active_ms = {});
+  /// Whether the two times of a consumer differ, which release 0.3.0 cannot store.
+  bool has_active_times() const;
   /// Its pending entries are removed too.
   void erase_consumer(std::uint64_t group, const Consumer& consumer);
 
@@ -184,7 +189,7 @@ class Stream final : public Collection {
   //                  order            key           value              version
   Tree entries_;    // ms               sequence      fields             their count
   Tree groups_;     // 0                name          position           group
-  Tree consumers_;  // group            name          time seen          consumer
+  Tree consumers_;  // group            name          two times          consumer
   Tree names_;      // consumer         none          name               none
   Tree pending_;    // group            ID            time, deliveries   consumer
   Tree owned_;      // consumer         the entries of pending_
