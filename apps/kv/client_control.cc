@@ -3,8 +3,7 @@
 
 #include <utility>
 
-#include "apps/kv/access/login.h"
-#include "apps/kv/client_list.h"
+#include "apps/kv/client_filter.h"
 #include "apps/kv/command_words.h"
 
 namespace parley::resp {
@@ -14,49 +13,20 @@ bool kills_by_address(const Words& words) {
   return words.size() == 3 && equal_words(words[1], "KILL");
 }
 
-/// Applies one filter of CLIENT KILL. Returns an error if it is malformed.
-std::optional<CommandReply> keep_clients(std::vector<ClientInfo>& clients, std::string_view filter,
-                                         const std::string& value, const PortFacts& facts) {
-  if (equal_words(filter, "TYPE")) return keep_client_type(clients, value);
-  if (equal_words(filter, "ID")) {
-    const std::int64_t id = integer_of(value).value_or(0);
-    if (id < 1) return failure("ERR client-id should be greater than 0");
-    std::erase_if(clients, [&](const auto& each) { return std::cmp_not_equal(each.id, id); });
-  } else if (equal_words(filter, "ADDR")) {
-    std::erase_if(clients, [&](const auto& each) { return each.address != value; });
-  } else if (equal_words(filter, "LADDR")) {
-    if (value != facts.address) clients.clear();
-  } else if (!equal_words(filter, "USER")) {
-    return failure("ERR syntax error");
-  } else {
-    std::erase_if(clients, [&](const auto& each) { return each.user != value; });
-  }
-  return std::nullopt;
+/// Whether a seeded bug keeps the command from reaching other nodes.
+bool stays_local(ServiceMutation mutation, std::string_view name) {
+  return mutation == (equal_words(name, "KILL")      ? ServiceMutation::KillStaysLocal
+                      : equal_words(name, "UNBLOCK") ? ServiceMutation::UnblockStaysLocal
+                                                     : ServiceMutation::PauseStaysLocal);
 }
 
 /// CLIENT KILL address, or CLIENT KILL filter value ...
 CommandReply kill_clients(const PortFacts& facts, SessionHost& host, const Words& words,
                           ControlCaller& caller) {
-  constexpr std::size_t words_max = 64;
-  const Words filters = kills_by_address(words) ? Words{"ADDR", words[2], "SKIPME", "no"}
-                                                : Words{words.begin() + 2, words.end()};
-  if (filters.size() % 2 == 1 || filters.size() > words_max) return failure("ERR syntax error");
+  const ClientFilter filter{words, facts.like_valkey};
+  if (auto refusal = filter.refusal(caller.named_user_exists)) return *std::move(refusal);
   std::vector<ClientInfo> clients = host.clients();
-  bool skips_self = true;
-  for (std::size_t i = 0; i < filters.size(); i += 2) {
-    const std::string& value = filters[i + 1];
-    if (equal_words(filters[i], "SKIPME")) {
-      skips_self = equal_words(value, "yes");
-      if (!skips_self && !equal_words(value, "no")) return failure("ERR syntax error");
-    } else if (equal_words(filters[i], "USER") && value != default_user &&
-               !caller.named_user_exists) {
-      return failure("ERR No such user " + quoted_word(value));
-    } else if (auto refusal = keep_clients(clients, filters[i], value, facts)) {
-      return *std::move(refusal);
-    }
-  }
-  if (skips_self)
-    std::erase_if(clients, [&](const ClientInfo& each) { return each.id == caller.id; });
+  filter.apply(clients, facts, caller.id);
   for (const ClientInfo& client : clients) {
     if (client.id == caller.id) {
       caller.is_killed = true;
@@ -93,14 +63,12 @@ bool controls_clients(const Words& words) {
 
 std::optional<std::uint64_t> controlled_client(const Words& words) {
   if (equal_words(words[1], "UNBLOCK")) return integer_of(words[2]);
-  for (std::size_t i = 2; i + 1 < words.size(); i += 2) {
-    if (equal_words(words[i], "ID")) return integer_of(words[i + 1]);
-  }
-  return std::nullopt;
+  return equal_words(words[1], "KILL") ? ClientFilter{words, true}.only_client() : std::nullopt;
 }
 
 CommandReply control_local_clients(const PortFacts& facts, SessionHost& host, const Words& words,
                                    ControlCaller& caller) {
+  if (!caller.id && stays_local(facts.mutation, words[1])) return number_reply(0);
   if (equal_words(words[1], "KILL")) return kill_clients(facts, host, words, caller);
   if (equal_words(words[1], "UNBLOCK")) return unblock_client(host, words);
   if (equal_words(words[1], "UNPAUSE")) return host.pause.end(), number_reply(0);

@@ -29,6 +29,8 @@ struct ClientInfo {
   bool monitors = false;
   std::string user = "default";
   std::int64_t redirect = -1;  ///< As CLIENT GETREDIR answers.
+  std::size_t watched_keys = 0;
+  bool takes_redirects = false;
   // Of the socket.
   int descriptor = -1;
   Duration age{};
@@ -37,6 +39,15 @@ struct ClientInfo {
   std::size_t replies_bytes = 0;
 
   bool subscribes() const { return channels + patterns + shard_channels > 0; }
+  std::string flags() const {
+    std::string letters;
+    if (monitors) letters += 'O';
+    if (subscribes()) letters += 'P';
+    if (queued) letters += 'x';
+    if (blocked) letters += 'b';
+    if (redirect >= 0) letters += 't';
+    return letters.empty() ? "N" : letters;
+  }
 };
 
 }  // namespace parley::resp

@@ -14,10 +14,10 @@ CommandReply ClientPause::begin(const Words& words, Duration now) {
   if (!of_all && !equal_words(words[3], "WRITE"))
     return failure("ERR CLIENT PAUSE mode must be WRITE or ALL");
   const std::optional<std::int64_t> time_ms = integer_of(words[2]);
-  if (!time_ms || *time_ms > INT32_MAX)
-    return failure("ERR timeout is not an integer or out of range");
+  if (!time_ms) return failure("ERR timeout is not an integer or out of range");
   if (*time_ms < 0) return failure("ERR timeout is negative");
-  ends_at_ = std::max<Duration>(ends_at_.value_or(now), now + *time_ms * 1ms);
+  constexpr std::int64_t century_ms = 3'155'760'000'000;
+  ends_at_ = std::max<Duration>(ends_at_.value_or(now), now + std::min(*time_ms, century_ms) * 1ms);
   holds_reads_ = holds_reads_ || of_all;
   return ok_reply();
 }

@@ -118,8 +118,7 @@ void ClientServices::on_unasked_output(std::uint64_t client) {
 }
 
 bool ClientServices::answer_after_changes(std::uint64_t client, ByteView result) {
-  // The events that a gateway receives do not tell which revision they have reached.
-  if (replica() == nullptr && follows_events()) return false;
+  if (facts_.mutation == ServiceMutation::RepliesBeforeInvalidation) return false;
   barrier_.await([this, client, kept = to_bytes(result)](bool has_caught_up) {
     if (tracker.mode_of(client) != nullptr) {
       if (!has_caught_up) tracker.invalidate_all(client);
@@ -260,6 +259,7 @@ void ClientServices::on_event(const ObjectEvent& event, std::set<std::uint64_t>&
     case Kind::KeyChanged:
       return tracker.on_changed(event.name, event.payload, event.revision);
     case Kind::KeyRead:
+      barrier_.on_mark(event.revision);
       return tracker.on_read(event.name, event.payload);
     case Kind::AllChanged:
       return tracker.on_all_changed(event.revision);

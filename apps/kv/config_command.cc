@@ -25,6 +25,8 @@ constexpr EncodingHint encoding_hints[] = {
     {"list-compress-depth", "", 0},
     {"list-max-listpack-size", "list-max-ziplist-size", -2},
     {"set-max-intset-entries", "", 512},
+    {"set-max-listpack-entries", "", 128},
+    {"set-max-listpack-value", "", 64},
     {"stream-node-max-bytes", "", 4'096},
     {"stream-node-max-entries", "", 100},
     {"zset-max-listpack-entries", "zset-max-ziplist-entries", 128},
@@ -60,12 +62,19 @@ std::vector<ConfigEntry> config_entries(const PortFacts& facts, SessionHost& hos
   constexpr const char* durable = "every write is logged in the store of the deployment";
   const ObjectStatus object = host.status().object;
   SlowLog& log = host.slow_log;
+  auto& [requests, replies] = host.command_log;
   std::vector<ConfigEntry> all{
       {"acllog-max-len", {}, {}, &host.denials.length, 0, DenialLog::length_max},
       {"appendfsync", "always", durable},
       {"appendonly", "yes", durable},
       {"bind", facts.address.substr(0, facts.address.rfind(':')),
        "set the node's `resp` address in the deployment"},
+      {"commandlog-execution-slower-than", {}, {}, &log.threshold, -1},
+      {"commandlog-large-reply-max-len", {}, {}, &replies.length, 0, SlowLog::length_max},
+      {"commandlog-large-request-max-len", {}, {}, &requests.length, 0, SlowLog::length_max},
+      {"commandlog-reply-larger-than", {}, {}, &replies.threshold, -1},
+      {"commandlog-request-larger-than", {}, {}, &requests.threshold, -1},
+      {"commandlog-slow-execution-max-len", {}, {}, &log.length, 0, SlowLog::length_max},
       {"daemonize", "no", "can't set immutable config"},
       {"databases", std::to_string(databases_count), "the number of databases is fixed"},
       {"latency-monitor-threshold", {}, {}, &host.latency.threshold_ms, 0},
@@ -82,7 +91,7 @@ std::vector<ConfigEntry> config_entries(const PortFacts& facts, SessionHost& hos
       {"replicaof", "", "use `parley objects import --follow`"},
       {"save", "", durable},
       {"slaveof", "", "use `parley objects import --follow`"},
-      {"slowlog-log-slower-than", {}, {}, &log.threshold_us, -1},
+      {"slowlog-log-slower-than", {}, {}, &log.threshold, -1},
       {"slowlog-max-len", {}, {}, &log.length, 0, SlowLog::length_max},
       {"timeout", std::to_string(facts.idle_timeout / 1s),
        "set [resp] idle_timeout in the deployment"},
@@ -96,6 +105,7 @@ std::vector<ConfigEntry> config_entries(const PortFacts& facts, SessionHost& hos
     if (entry.number != nullptr) entry.value = std::to_string(*entry.number);
   }
   add_replicated(all, settings);
+  if (facts.like_valkey) std::ranges::sort(all, {}, &ConfigEntry::name);
   return all;
 }
 
@@ -178,7 +188,11 @@ Words config_query(const PortFacts& facts, SessionHost& host, const Words& words
 CommandReply answer_config(const PortFacts& facts, SessionHost& host, const Words& words,
                            const std::optional<CommandReply>& stored) {
   if (auto refusal = check_subcommand(words, config_commands)) return *std::move(refusal);
-  if (equal_words(words[1], "RESETSTAT")) return host.reset_statistics(), ok_reply();
+  if (equal_words(words[1], "RESETSTAT")) {
+    if (const valkey::Replica* const replica = host.valkey_replica())
+      host.expired_before = replica->expired_counts();
+    return host.reset_statistics(), ok_reply();
+  }
   if (equal_words(words[1], "REWRITE"))
     return failure("ERR The server is running without a config file");
   if (stored && !error_in(*stored).empty()) return *stored;

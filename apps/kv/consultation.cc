@@ -3,6 +3,7 @@
 
 #include "apps/kv/access/acl_command.h"
 #include "apps/kv/client_control.h"
+#include "apps/kv/client_filter.h"
 #include "apps/kv/client_list.h"
 #include "apps/kv/command_words.h"
 #include "apps/kv/config_command.h"
@@ -36,7 +37,7 @@ Words Consultation::store_query(const PortFacts& facts, SessionHost& host) const
     return counts_keys_in_log(facts, host, words) ? Words{"PARLEY.KEYSPACE"} : Words{};
   if (id == Id::Ping || !facts.has_shared_state()) return {};
   if (id == Id::Config) return config_query(facts, host, words);
-  if (id == Id::Acl) return acl_query(facts, words);
+  if (id == Id::Acl) return acl_query(facts, words, host.cluster_version());
   if (id == Id::Auth || id == Id::Hello) {
     const std::string_view user = user_named_by(words);
     return user == default_user ? Words{} : Login::query(user);
@@ -48,11 +49,9 @@ Words Consultation::store_query(const PortFacts& facts, SessionHost& host) const
   }
   if (id != Id::Client || words.size() < 3) return {};
   if (equal_words(words[1], "TRACKING") && equal_words(words[2], "ON")) return {"PARLEY.TRACK"};
-  for (std::size_t i = 2; i + 1 < words.size() && equal_words(words[1], "KILL"); i += 2) {
-    if (equal_words(words[i], "USER") && words[i + 1] != default_user)
-      return Login::query(words[i + 1]);
-  }
-  return {};
+  if (!equal_words(words[1], "KILL") && !equal_words(words[1], "LIST")) return {};
+  const std::optional<std::string> user = ClientFilter{words, facts.like_valkey}.named_user();
+  return user ? Login::query(*user) : Words{};
 }
 
 std::optional<Ask> Consultation::ask_store(const PortFacts& facts, SessionHost& host) {
@@ -68,12 +67,15 @@ std::optional<Ask> Consultation::ask_store(const PortFacts& facts, SessionHost& 
              .scalar_replies = command->id != OwnCommandId::PubSub};
 }
 
-std::optional<Ask> Consultation::ask_peers(SessionHost& host) {
+std::optional<Ask> Consultation::ask_peers(const PortFacts& facts, SessionHost& host) {
   const bool counts = command->id == OwnCommandId::Info && asks_for_section(words, "Clients");
   const bool lists = command->id == OwnCommandId::Client && equal_words(words[1], "LIST");
   bool controls = controls_clients(words);
   if (const auto client = controls ? controlled_client(words) : std::nullopt)
     controls = host.find_session(*client) == nullptr;
+  // The other nodes take a named user for granted, and NOT-USER would then match every client.
+  controls = controls && (names_known_user() || !equal_words(words[1], "KILL") ||
+                          !ClientFilter{words, facts.like_valkey}.named_user());
   if (std::exchange(stage, Stage::Peers) == Stage::Peers || (!counts && !lists && !controls) ||
       !host.has_peers())
     return std::nullopt;
@@ -82,6 +84,10 @@ std::optional<Ask> Consultation::ask_peers(SessionHost& host) {
                                    : client_control_wait_max;
   return Ask::of_node([&host, timeout, question = counts ? Words{"INFO"} : words](
                           const Ask::Done& done) { host.ask_peers(question, timeout, done); });
+}
+
+bool Consultation::names_known_user() const {
+  return stored && !items_in(*stored).empty();
 }
 
 bool Consultation::tolerates_failure() const {

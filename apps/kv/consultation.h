@@ -2,7 +2,7 @@
 //
 // A command of the port that needs more than this node knows. It first sends one command to the
 // replicated store, then asks the other nodes, and is answered from both. Inside MULTI, the store's
-// command is a part of the transaction, and no other node is awaited. Pure.
+// command is a part of the transaction, and other nodes are asked only to control clients. Pure.
 #pragma once
 
 #include "apps/kv/own_commands.h"
@@ -28,7 +28,9 @@ struct Consultation {
   Words store_query(const PortFacts& facts, SessionHost& host) const;
   /// nullopt: that stage is not needed.
   std::optional<Ask> ask_store(const PortFacts& facts, SessionHost& host);
-  std::optional<Ask> ask_peers(SessionHost& host);
+  std::optional<Ask> ask_peers(const PortFacts& facts, SessionHost& host);
+  /// Whether the store has the user that a filter of clients names.
+  bool names_known_user() const;
   /// Whether the command is answered even if its call fails.
   bool tolerates_failure() const;
   void take_stored(CommandReply reply);

@@ -274,9 +274,9 @@ void DataQueue::answer_joined(std::optional<ByteView> result, SessionHost& host,
 }
 
 void DataQueue::append_counted(std::string& out, Reader& replies, SessionHost& host,
-                               Protocol protocol) {
+                               Protocol protocol) const {
   const std::size_t before = out.size();
-  append_encoded_reply(out, replies, protocol);
+  append_encoded_reply(out, replies, protocol, facts_.like_valkey);
   if (!replies.ok()) append_reply(out, failure("ERR the object's answer is malformed"), protocol);
   if (out[before] != '-') return;
   const std::string_view error = std::string_view{out}.substr(before + 1);

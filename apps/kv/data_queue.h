@@ -98,8 +98,8 @@ class DataQueue {
   void release_early(std::string& out);
   void answer_joined(std::optional<ByteView> result, SessionHost& host, std::string& out,
                      Protocol protocol, Duration took);
-  static void append_counted(std::string& out, Reader& replies, SessionHost& host,
-                             Protocol protocol);
+  void append_counted(std::string& out, Reader& replies, SessionHost& host,
+                      Protocol protocol) const;
   std::size_t join_count() const;
   Bytes method_start(ByteView& rest) const;
   bool only_reads(ByteView start, ByteView rest) const;

@@ -33,7 +33,8 @@ struct ClusterView {
   std::size_t members_count = 1;  ///< With those that have no port.
   bool is_durable = false;        ///< The object's store survives a power failure.
   std::uint64_t term = 0;
-  std::uint64_t offset = 0;  ///< The log entries that this node has applied.
+  std::uint64_t offset = 0;    ///< The log entries that this node has applied.
+  bool all_primaries = false;  ///< CLUSTER gives each available follower one slot.
 
   bool is_ready() const { return unready_because.empty(); }
   /// Where clients should go: to the leader, or else to the first available node. Null while this

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // CLUSTER: one shard that has all slots. No command is redirected, and keys need not share a slot.
+// With ClusterView::all_primaries, followers appear as further shards, which have the same keys.
 #include <algorithm>
 #include <utility>
 
@@ -12,6 +13,30 @@ namespace {
 
 constexpr Subcommand cluster_commands[] = {{"info", 2},  {"keyslot", 3}, {"myid", 2},
                                            {"nodes", 2}, {"shards", 2},  {"slots", 2}};
+
+struct Shard {
+  std::uint64_t first_slot;
+  std::uint64_t last_slot;
+  const ClusterView::Node* primary;
+  std::vector<const ClusterView::Node*> nodes;
+};
+
+/// The master's shard comes last. There is none without a master.
+std::vector<Shard> shards_of(const ClusterView& view) {
+  std::vector<Shard> shards;
+  Shard rest{0, cluster_slots_count - 1, view.master(), {}};
+  if (rest.primary == nullptr) return shards;
+  for (const ClusterView::Node& node : view.nodes) {
+    if (view.all_primaries && node.available && &node != rest.primary) {
+      shards.push_back({rest.first_slot, rest.first_slot, &node, {&node}});
+      ++rest.first_slot;
+    } else {
+      rest.nodes.push_back(&node);
+    }
+  }
+  shards.push_back(std::move(rest));
+  return shards;
+}
 
 CommandReply cluster_text(const std::string& text) {
   return {"txt:" + text, CommandReply::Shape::Verbatim};
@@ -28,7 +53,7 @@ CommandReply cluster_info(const ClusterView& view) {
       {"slots_pfail", "0"},
       {"slots_fail", works ? "0" : all},
       {"known_nodes", std::to_string(view.nodes.size())},
-      {"size", "1"},
+      {"size", std::to_string(works ? shards_of(view).size() : 1)},
       {"current_epoch", term},
       {"my_epoch", term}};
   std::string text;
@@ -39,28 +64,27 @@ CommandReply cluster_info(const ClusterView& view) {
 }
 
 /// Clients connect to every node that is listed, so unavailable ones are left out, as in Redis.
-CommandReply cluster_slots(const ClusterView& view, const ClusterView::Node& master) {
-  CommandReply::Array range{number_reply(0), number_reply(cluster_slots_count - 1)};
+CommandReply slots_entry(const ClusterView& view, const Shard& shard) {
+  CommandReply::Array range{number_reply(shard.first_slot), number_reply(shard.last_slot)};
   const auto add = [&](const ClusterView::Node& node) {
     range.push_back({CommandReply::Array{bulk_reply(node.host),
                                          number_reply(node.port),
                                          bulk_reply(view.id_of(node)),
                                          {CommandReply::Map{}}}});
   };
-  add(master);
-  for (const ClusterView::Node& node : view.nodes) {
-    if (&node != &master && node.available) add(node);
+  add(*shard.primary);
+  for (const ClusterView::Node* const node : shard.nodes) {
+    if (node != shard.primary && node->available) add(*node);
   }
-  CommandReply::Array ranges;
-  ranges.push_back({std::move(range)});
-  return {std::move(ranges)};
+  return {std::move(range)};
 }
 
-CommandReply cluster_shards(const ClusterView& view, const ClusterView::Node& master) {
+CommandReply shards_entry(const ClusterView& view, const Shard& shard) {
   CommandReply::Array nodes;
-  for (const ClusterView::Node& node : view.nodes) {
+  for (const ClusterView::Node* const listed : shard.nodes) {
+    const ClusterView::Node& node = *listed;
     const bool is_self = &node == &view.nodes[view.self];
-    const bool is_master = &node == &master;
+    const bool is_master = &node == shard.primary;
     nodes.push_back({CommandReply::Map{
         {bulk_reply("id"), bulk_reply(view.id_of(node))},
         {bulk_reply("port"), number_reply(node.port)},
@@ -70,22 +94,23 @@ CommandReply cluster_shards(const ClusterView& view, const ClusterView::Node& ma
         {bulk_reply("replication-offset"), number_reply(is_self ? view.offset : 0)},
         {bulk_reply("health"), bulk_reply(is_master || node.available ? "online" : "fail")}}});
   }
-  const CommandReply::Array slots{number_reply(0), number_reply(cluster_slots_count - 1)};
-  CommandReply::Array shards;
-  shards.push_back({CommandReply::Map{{bulk_reply("slots"), {slots}},
-                                      {bulk_reply("nodes"), {std::move(nodes)}}}});
-  return {std::move(shards)};
+  const CommandReply::Array slots{number_reply(shard.first_slot), number_reply(shard.last_slot)};
+  return {
+      CommandReply::Map{{bulk_reply("slots"), {slots}}, {bulk_reply("nodes"), {std::move(nodes)}}}};
 }
 
 std::string cluster_node_line(const ClusterView& view, const ClusterView::Node& node,
-                              const ClusterView::Node& master) {
+                              const Shard& shard) {
+  const ClusterView::Node& master = *shard.primary;
+  const std::string slots =
+      std::to_string(shard.first_slot) + '-' + std::to_string(shard.last_slot);
   const bool is_master = &node == &master;
   const bool is_up = is_master || node.available;
   return view.id_of(node) + " " + node.host + ":" + std::to_string(node.port) + "@0 " +
          (&node == &view.nodes[view.self] ? "myself," : "") + (is_master ? "master" : "slave") +
          (is_up ? " " : ",fail ") + (is_master ? "-" : view.id_of(master)) + " 0 0 " +
          std::to_string(view.term) + (is_up ? " connected" : " disconnected") +
-         (is_master ? " 0-" + std::to_string(cluster_slots_count - 1) : "") + "\n";
+         (is_master ? " " + slots : "") + "\n";
 }
 
 }  // namespace
@@ -113,12 +138,19 @@ CommandReply answer_cluster(const ClusterView& view, const Words& words) {
   if (is("INFO")) return cluster_info(view);
   // The error makes a client ask the next node. redis-py 4 removes the code, and then does that
   // only if the rest of the text has one.
-  const ClusterView::Node* const master = view.master();
-  if (master == nullptr) return failure("CLUSTERDOWN " + view.unready_because + " (MASTERDOWN)");
-  if (is("SLOTS")) return cluster_slots(view, *master);
-  if (is("SHARDS")) return cluster_shards(view, *master);
+  const std::vector<Shard> shards = shards_of(view);
+  if (shards.empty()) return failure("CLUSTERDOWN " + view.unready_because + " (MASTERDOWN)");
+  if (!is("NODES")) {
+    CommandReply::Array entries;
+    for (const Shard& shard : shards)
+      entries.push_back((is("SLOTS") ? slots_entry : shards_entry)(view, shard));
+    return {std::move(entries)};
+  }
   std::string text;
-  for (const ClusterView::Node& node : view.nodes) text += cluster_node_line(view, node, *master);
+  for (const Shard& shard : shards) {
+    for (const ClusterView::Node* const node : shard.nodes)
+      text += cluster_node_line(view, *node, shard);
+  }
   return cluster_text(text);
 }
 

@@ -27,6 +27,10 @@ class Lines {
   Lines& add(std::string_view name, std::uint64_t value) {
     return add(name, std::to_string(value));
   }
+  Lines& add_if(bool wanted, const Lines& more) {
+    if (wanted) text_ += more.text_;
+    return *this;
+  }
   Lines& add(std::string_view name, double value) { return add(name, std::to_string(value)); }
   const std::string& text() const { return text_; }
 
@@ -88,7 +92,29 @@ Lines replication_lines(const PortStatus& now, std::uint64_t offset) {
   return lines.add("connected_slaves", std::uint64_t{0}).add("master_repl_offset", offset);
 }
 
-Lines keyspace_lines(const CommandReply& keyspace) {
+Lines expiry_lines(SessionHost& host) {
+  if (host.valkey_replica() == nullptr) return {};
+  const valkey::ExpiredCounts now = host.valkey_replica()->expired_counts();
+  valkey::ExpiredCounts& before = host.expired_before;
+  // A replica that loads a snapshot counts from zero.
+  if (now.keys < before.keys || now.fields < before.fields) before = {};
+  return Lines{}
+      .add("expired_keys", now.keys - before.keys)
+      .add("expired_fields", now.fields - before.fields);
+}
+
+Lines pause_lines(const ClientPause& pause, Duration now) {
+  const Duration left = std::max(pause.ends_at().value_or(now), now) - now;
+  return Lines{}
+      .add("paused_reason", pause.ends_at() ? "client_pause" : "none")
+      .add("paused_actions", pause.holds_reads() ? "all"
+                             : pause.ends_at()   ? "write"
+                                                 : "none")
+      .add("paused_timeout_milliseconds", static_cast<std::uint64_t>(left / 1ms));
+}
+
+/// `replica` is null if Valkey's count is left out.
+Lines keyspace_lines(const CommandReply& keyspace, const valkey::Replica* replica) {
   Lines lines;
   const auto* const databases = std::get_if<CommandReply::Array>(&keyspace.value);
   if (databases == nullptr) return lines;
@@ -100,7 +126,13 @@ Lines keyspace_lines(const CommandReply& keyspace) {
       return std::to_string(number == nullptr ? 0 : *number);
     };
     // Redis also reports an avg_ttl of 0 while it has no estimate.
-    lines.add("db" + field(0), "keys=" + field(1) + ",expires=" + field(2) + ",avg_ttl=0");
+    std::string counts = "keys=" + field(1) + ",expires=" + field(2) + ",avg_ttl=0";
+    if (replica != nullptr) {
+      const auto number = static_cast<std::size_t>(number_in(fields->front()));
+      counts +=
+          ",keys_with_volatile_items=" + std::to_string(replica->volatile_hashes_count(number));
+    }
+    lines.add("db" + field(0), counts);
   }
   return lines;
 }
@@ -152,6 +184,7 @@ Lines clients_lines(const PortFacts& facts, SessionHost& host,
       .add("blocked_clients", total(1))
       .add("tracking_clients", total(2))
       .add("pubsub_clients", total(3))
+      .add_if(facts.like_valkey, pause_lines(host.pause, host.steady_time()))
       .add("counted_nodes", std::uint64_t{peers.size() + 1})
       .add("node_connections", count_in(own, 0));
 }
@@ -161,61 +194,67 @@ Sections sections_of(const PortFacts& facts, SessionHost& host, const CommandRep
   const PortStatus now = host.status();
   constexpr std::uint64_t day = 86'400;
   const std::uint64_t used = now.object.memory_used.value_or(now.memory_bytes);
-  return {{"Server", Lines{}
-                         .add("redis_version", redis_version)
-                         .add("redis_mode", "standalone")
-                         .add("parley_version", facts.version)
-                         .add("arch_bits", std::uint64_t{64})
-                         .add("process_id", now.process)
-                         .add("tcp_port", facts.address.substr(facts.address.rfind(':') + 1))
-                         .add("uptime_in_seconds", now.uptime_seconds)
-                         .add("uptime_in_days", now.uptime_seconds / day)},
-          {"Clients", clients_lines(facts, host, items_in(peers))},
-          {"Memory", Lines{}
-                         .add("used_memory", used)
-                         .add("used_memory_human", human_bytes(used))
-                         .add("used_memory_rss", now.memory_bytes)
-                         .add("maxmemory", now.object.memory_quota)
-                         .add("maxmemory_human", human_bytes(now.object.memory_quota))
-                         .add("maxmemory_policy", "noeviction")
-                         .add("lazyfree_pending_objects", "0")},
-          {"Persistence", Lines{}
-                              .add("loading", "0")
-                              .add("rdb_bgsave_in_progress", "0")
-                              .add("aof_rewrite_in_progress", "0")},
-          {"Stats",
-           Lines{}
-               .add("total_connections_received", now.clients_total)
-               .add("total_commands_processed", now.commands_total)
-               .add("total_error_replies", now.errors_total)
-               .add("rejected_connections", now.refused_clients_total)
-               .add("evicted_keys", std::uint64_t{0})
-               .add("pubsub_channels", host.subscriptions.count(Subscriptions::channels))
-               .add("pubsub_patterns", host.subscriptions.count(Subscriptions::patterns))
-               .add("pubsubshard_channels", host.subscriptions.count(Subscriptions::shard_channels))
-               .add("tracking_total_keys", host.tracker.keys_count())
-               .add("tracking_total_items", host.tracker.items_count())
-               .add("tracking_total_prefixes", host.tracker.prefixes_count())},
-          {"Replication", replication_lines(now, host.cluster_view().offset)},
-          {"CPU", Lines{}
-                      .add("used_cpu_sys", now.cpu_system_seconds)
-                      .add("used_cpu_user", now.cpu_user_seconds)},
-          {"Commandstats", command_lines(facts, host.statistics)},
-          {"Errorstats", error_lines(host.statistics)},
-          // redis-py does not ask for CLUSTER SLOTS without this.
-          {"Cluster", Lines{}.add("cluster_enabled", std::uint64_t{facts.has_object()})},
-          {"Keyspace", keyspace_lines(keyspace)},
-          {"Parley", Lines{}
-                         .add("node", facts.node)
-                         .add("deployment", facts.deployment)
-                         .add("object", facts.object_name)
-                         .add("object_type", facts.object_type)
-                         .add("backend", facts.backend)
-                         .add("parley_role", role_of(facts, now.object))
-                         .add("owner", now.object.owner)
-                         .add("ready", std::uint64_t{now.unready_because.empty()})
-                         .add("unready_because", now.unready_because)
-                         .add("cluster_version", std::uint64_t{now.object.cluster_version})}};
+  return {
+      {"Server", Lines{}
+                     .add("redis_version", redis_version_of(facts))
+                     .add_if(facts.like_valkey, Lines{}
+                                                    .add("server_name", "valkey")
+                                                    .add("valkey_version", valkey::version)
+                                                    .add("redis_git_sha1", "00000000"))
+                     .add("redis_mode", "standalone")
+                     .add("parley_version", facts.version)
+                     .add("arch_bits", std::uint64_t{64})
+                     .add("process_id", now.process)
+                     .add("tcp_port", facts.address.substr(facts.address.rfind(':') + 1))
+                     .add("uptime_in_seconds", now.uptime_seconds)
+                     .add("uptime_in_days", now.uptime_seconds / day)},
+      {"Clients", clients_lines(facts, host, items_in(peers))},
+      {"Memory", Lines{}
+                     .add("used_memory", used)
+                     .add("used_memory_human", human_bytes(used))
+                     .add("used_memory_rss", now.memory_bytes)
+                     .add("maxmemory", now.object.memory_quota)
+                     .add("maxmemory_human", human_bytes(now.object.memory_quota))
+                     .add("maxmemory_policy", "noeviction")
+                     .add("lazyfree_pending_objects", "0")},
+      {"Persistence", Lines{}
+                          .add("loading", "0")
+                          .add("rdb_bgsave_in_progress", "0")
+                          .add("aof_rewrite_in_progress", "0")},
+      {"Stats",
+       Lines{}
+           .add("total_connections_received", now.clients_total)
+           .add("total_commands_processed", now.commands_total)
+           .add("total_error_replies", now.errors_total)
+           .add("rejected_connections", now.refused_clients_total)
+           .add_if(facts.like_valkey, expiry_lines(host))
+           .add("evicted_keys", std::uint64_t{0})
+           .add("pubsub_channels", host.subscriptions.count(Subscriptions::channels))
+           .add("pubsub_patterns", host.subscriptions.count(Subscriptions::patterns))
+           .add("pubsubshard_channels", host.subscriptions.count(Subscriptions::shard_channels))
+           .add("tracking_total_keys", host.tracker.keys_count())
+           .add("tracking_total_items", host.tracker.items_count())
+           .add("tracking_total_prefixes", host.tracker.prefixes_count())},
+      {"Replication", replication_lines(now, host.cluster_view().offset)},
+      {"CPU", Lines{}
+                  .add("used_cpu_sys", now.cpu_system_seconds)
+                  .add("used_cpu_user", now.cpu_user_seconds)},
+      {"Commandstats", command_lines(facts, host.statistics)},
+      {"Errorstats", error_lines(host.statistics)},
+      // redis-py does not ask for CLUSTER SLOTS without this.
+      {"Cluster", Lines{}.add("cluster_enabled", std::uint64_t{facts.has_object()})},
+      {"Keyspace", keyspace_lines(keyspace, facts.like_valkey ? host.valkey_replica() : nullptr)},
+      {"Parley", Lines{}
+                     .add("node", facts.node)
+                     .add("deployment", facts.deployment)
+                     .add("object", facts.object_name)
+                     .add("object_type", facts.object_type)
+                     .add("backend", facts.backend)
+                     .add("parley_role", role_of(facts, now.object))
+                     .add("owner", now.object.owner)
+                     .add("ready", std::uint64_t{now.unready_because.empty()})
+                     .add("unready_because", now.unready_because)
+                     .add("cluster_version", std::uint64_t{now.object.cluster_version})}};
 }
 
 }  // namespace

@@ -10,7 +10,9 @@
 namespace parley::resp {
 
 /// The version of Redis whose form of the commands is served.
-inline constexpr const char* redis_version = "7.0.0";
+inline const char* redis_version_of(const PortFacts& facts) {
+  return facts.like_valkey ? valkey::redis_version : "7.0.0";
+}
 
 /// Whether the words of INFO ask for that section.
 bool asks_for_section(const Words& words, std::string_view section);

@@ -21,10 +21,13 @@ constexpr OwnCommand table[] = {
     {Own::Auth, "auth", -2, true, false, "Authenticates the connection.",
      "It is refused inside MULTI."},
     {Own::Client, "client", -2, false, true, "Names and lists connections.",
-     "LIST shows the connections of all nodes. KILL, UNBLOCK and PAUSE act on those of one node."},
+     "LIST, KILL, UNBLOCK and PAUSE cover the connections of all nodes."},
     {Own::Cluster, "cluster", -2, false, true, "Describes the nodes as a cluster.",
      "One shard has all slots, and no command is redirected. Nothing can be reconfigured."},
     {Own::Command, "command", -1, false, true, "Describes commands.", nullptr, 8},
+    {Own::CommandLog, "commandlog", -2, false, true,
+     "Lists the slow and the large commands of the node.",
+     "Only the default user may run it. The replies of a batch count for its first command."},
     {Own::Config, "config", -2, false, true, "Reads and changes settings.",
      "Most settings come from the deployment. Encoding settings are stored and have no effect.",
      64},
@@ -200,8 +203,9 @@ const OwnCommand* find_own_command(std::string_view name) {
 }
 
 bool has_subcommands(OwnCommandId command) {
-  constexpr Own containers[] = {Own::Acl,     Own::Client, Own::Cluster,  Own::Config,
-                                Own::Latency, Own::PubSub, Own::Sentinel, Own::SlowLog};
+  constexpr Own containers[] = {Own::Acl,      Own::Client,  Own::Cluster,
+                                Own::Config,   Own::Latency, Own::PubSub,
+                                Own::Sentinel, Own::SlowLog, Own::CommandLog};
   return std::ranges::count(containers, command) > 0;
 }
 

@@ -53,6 +53,7 @@ enum class OwnCommandId : std::uint8_t {
   ShardSubscribe,
   ShardUnsubscribe,
   SlowLog,
+  CommandLog,
   ReplConf,
   Sync,
 };

@@ -7,6 +7,8 @@
 #include <cmath>
 #include <string_view>
 
+#include "plugins/kit/object/valkey_compatibility.h"
+
 namespace parley::resp {
 namespace {
 
@@ -92,13 +94,14 @@ void append_line(std::string& out, char type, std::string_view text) {
   end_line(out);
 }
 
-std::string number_text(double number, Shape shape) {
+std::string number_text(double number, Shape shape, bool short_scores) {
   if (std::isnan(number)) return "nan";
   if (std::isinf(number)) return number > 0 ? "inf" : "-inf";
   std::array<char, 32> digits;
   char* const first = digits.data();
   char* const last = first + digits.size();
   if (shape != Shape::Score) return {first, std::to_chars(first, last, number).ptr};
+  if (short_scores) return valkey::number_text(number);
   return {first, std::to_chars(first, last, number, std::chars_format::general, 17).ptr};
 }
 
@@ -116,6 +119,7 @@ struct ReplyTranslator {
   std::string& out;
   Reader& in;
   bool three;
+  bool short_scores;
 
   void value(std::size_t depth_left) {
     if (depth_left == 0) in.fail();
@@ -140,7 +144,7 @@ struct ReplyTranslator {
         out += in.flag() ? (three ? "#t\r\n" : ":1\r\n") : (three ? "#f\r\n" : ":0\r\n");
         return;
       case ReplyType::Double: {
-        const std::string text = number_text(std::bit_cast<double>(in.u64()), shape);
+        const std::string text = number_text(std::bit_cast<double>(in.u64()), shape, short_scores);
         return three ? append_line(out, ',', text) : append_bulk(out, text);
       }
     }
@@ -177,15 +181,16 @@ struct ReplyTranslator {
 
 }  // namespace
 
-void append_reply(std::string& out, const CommandReply& reply, Protocol protocol) {
+void append_reply(std::string& out, const CommandReply& reply, Protocol protocol,
+                  bool short_scores) {
   const Bytes encoded = encode_command_reply(reply);
   Reader in{encoded};
-  ReplyTranslator{out, in, protocol == Protocol::Resp3}.value(SIZE_MAX);
+  ReplyTranslator{out, in, protocol == Protocol::Resp3, short_scores}.value(SIZE_MAX);
 }
 
-void append_encoded_reply(std::string& out, Reader& in, Protocol protocol) {
+void append_encoded_reply(std::string& out, Reader& in, Protocol protocol, bool short_scores) {
   const std::size_t before = out.size();
-  ReplyTranslator{out, in, protocol == Protocol::Resp3}.value(command_depth_max);
+  ReplyTranslator{out, in, protocol == Protocol::Resp3, short_scores}.value(command_depth_max);
   if (!in.ok()) out.resize(before);
 }
 

@@ -16,12 +16,15 @@ enum class Protocol : std::uint8_t { Resp2 = 2, Resp3 = 3 };
 
 /// What version 2 has no form for becomes: a map, its keys and values in turn; a
 /// truth value, 1 or 0; a number with a point, a string. Line ends in a status or
-/// an error, which would end it early, become spaces.
-void append_reply(std::string& out, const CommandReply& reply, Protocol protocol);
+/// an error, which would end it early, become spaces. With `short_scores`, a score has the digits
+/// of Valkey 9.
+void append_reply(std::string& out, const CommandReply& reply, Protocol protocol,
+                  bool short_scores = false);
 
 /// The same for the encoded reply that `in` reads next, without decoding it first. If that is
 /// malformed, `in` fails and `out` is unchanged.
-void append_encoded_reply(std::string& out, Reader& in, Protocol protocol);
+void append_encoded_reply(std::string& out, Reader& in, Protocol protocol,
+                          bool short_scores = false);
 /// Moves `in` past one encoded reply, or fails it.
 void skip_encoded_reply(Reader& in);
 /// The number of items, if the reply that `in` reads next is an array. Then `in` moves to the

@@ -233,6 +233,7 @@ bool RequestParser::split_inline(std::string_view line) {
         continue;
       }
       const bool closed = take_quoted(line, at, word);
+      if (closed && limits_.joins_quoted) continue;
       if (closed && (at == line.size() || is_space(line[at]))) break;
       fail("unbalanced quotes in request");
       return false;

@@ -22,6 +22,7 @@ struct RequestLimits {
   std::size_t bulk_max = std::size_t{1} << 20;     ///< Bytes of one word.
   std::size_t request_max = std::size_t{2} << 20;  ///< Bytes of all words of a request.
   std::size_t words_max = 1'048'576 - 8;  ///< A method has a few words of the port's as well.
+  bool joins_quoted = false;              ///< An inline word may go on after a closing quote.
 };
 
 class RequestParser {

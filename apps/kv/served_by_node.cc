@@ -80,7 +80,8 @@ PortFacts facts_of_object(ObjectService& service, InstanceId object) {
           .mutation = service.mutation(),
           .capabilities = {service.tables(), entry},
           .ordered_pipelines = resp_of(deployment).ordered_pipelines,
-          .closes_on_outage = resp_of(deployment).closes_on_outage};
+          .closes_on_outage = resp_of(deployment).closes_on_outage,
+          .like_valkey = resp_of(deployment).like_valkey};
 }
 
 }  // namespace parley::resp

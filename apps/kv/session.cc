@@ -38,6 +38,7 @@ Session::Session(const PortFacts& facts, SessionHost& host, std::uint64_t id, st
 
 void Session::use_limits() {
   RequestLimits limits = facts_.limits;
+  limits.joins_quoted = facts_.like_valkey;
   if (!authenticated_) {
     limits.bulk_max = std::min(limits.bulk_max, stranger_bulk_max);
     limits.words_max = std::min(limits.words_max, stranger_words_max);
@@ -61,6 +62,8 @@ std::size_t Session::requests_bytes() const {
   std::size_t bytes = parser_.held() + data_.bytes() + transaction_.bytes();
   if (const auto* executing = std::get_if<Executing>(&asked_))
     bytes += executing->transaction.bytes();
+  if (const auto* confirming = std::get_if<Confirming>(&asked_))
+    bytes += confirming->transaction.bytes();
   if (const auto* calling = std::get_if<Calling>(&asked_)) bytes += calling->method.bytes.size();
   if (!held_) return bytes;
   for (const std::string& word : held_->words) bytes += word.size() + sizeof(word);
@@ -204,6 +207,7 @@ Session::Judged Session::judge(WordViews words) {
   }
   // A stranger is not told what there is.
   if (!authenticated_) return command;
+  log_if_large(words);
   if (command.own == nullptr) {
     command.info = last_info_;
     host_.count_command(false, last_info_ ? last_info_->index : facts_.commands.names().size());
@@ -307,6 +311,15 @@ bool Session::may_run(const OwnCommand& command, Words& words) {
     return false;
   }
   using Id = OwnCommandId;
+  const bool sets_replies = command.id == Id::Client && equal_words(words[1], "REPLY");
+  if (facts_.like_valkey && transaction_.is_open() &&
+      (command.id == Id::Multi || !command.in_transaction || sets_replies)) {
+    transaction_.spoil();
+    refuse_command(ErrorKind::Command, "ERR Command '" + std::string{command.name} +
+                                           (sets_replies ? "|reply" : "") +
+                                           "' not allowed inside a transaction");
+    return false;
+  }
   const bool speaks_of_it = command.id == Id::Exec || command.id == Id::Discard ||
                             command.id == Id::Multi || command.id == Id::Quit ||
                             command.id == Id::Reset;
@@ -314,6 +327,8 @@ bool Session::may_run(const OwnCommand& command, Words& words) {
   // The transaction's reads would be submitted before their keys are tracked.
   const bool tracks = command.id == Id::Client && equal_words(words[1], "TRACKING");
   if (command.in_transaction && !tracks) {
+    if (command.id == Id::Select)
+      queued_database_ = database_named(words[1]).value_or(queued_database_);
     queue(std::move(words), &command);
   } else if (command.id == Id::Watch) {
     refuse_command(ErrorKind::Command, "ERR WATCH inside MULTI is not allowed");
@@ -386,6 +401,7 @@ void Session::begin_transaction() {
     return refuse_command(ErrorKind::Command, "ERR MULTI calls can not be nested");
   }
   transaction_.begin();
+  queued_database_ = database_;
   reply(ok_reply());
 }
 
@@ -404,7 +420,10 @@ void Session::reply(const CommandReply& reply) {
     if (timed_) timed_->has_failed = true;
   }
   if (!replies_now()) return;
-  data_.empty() ? append_reply(output_, reply, protocol_) : data_.push_own_reply(reply, protocol_);
+  if (!data_.empty()) return data_.push_own_reply(reply, protocol_);
+  const auto before = std::ssize(output_);
+  append_reply(output_, reply, protocol_, facts_.like_valkey);
+  if (timed_) timed_->reply_bytes += std::ssize(output_) - before;
 }
 
 void Session::refuse_command(ErrorKind kind, std::string text) {
@@ -454,7 +473,8 @@ void Session::answer(std::optional<ByteView> value) {
 /// Whether the command is answered even without the result of its call.
 bool Session::tolerates_failure() const {
   const auto* const asked = std::get_if<Consultation>(&asked_);
-  return asked == nullptr ? std::holds_alternative<Unsubscribing>(asked_)
+  return asked == nullptr ? std::holds_alternative<Unsubscribing>(asked_) ||
+                                std::holds_alternative<Confirming>(asked_)
                           : asked->tolerates_failure();
 }
 

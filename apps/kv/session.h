@@ -117,6 +117,14 @@ class Session {
     Transaction transaction;
     std::size_t reply_bytes;
   };
+  /// A transaction has run, and the other nodes are running its CLIENT KILL, UNBLOCK or PAUSE.
+  struct Confirming {
+    Transaction transaction;
+    CommandReply::Array replies{};
+    std::size_t item = 0;            ///< The one that they were asked for.
+    std::size_t passed_replies = 0;  ///< Those of the items up to that one.
+    std::map<const Transaction::Item*, CommandReply> answers{};  ///< As Consultation::peers.
+  };
   struct Pulling {
     bool with_state;
   };
@@ -154,6 +162,7 @@ class Session {
     std::size_t index;
     Words words;  ///< For the slow log; empty: it is not logged.
     bool has_failed = false;
+    std::int64_t reply_bytes = 0;
   };
 
   /// A command, and what becomes of it.
@@ -286,6 +295,8 @@ class Session {
     return host_.slow_log.is_slow(took) || host_.latency.is_slow(took);
   }
   void log_slow(Words excerpt, Duration took);
+  void log_if_large(WordViews request);
+  void log_command(SlowLog& log, Words excerpt, std::int64_t amount);
 
   // Databases and cluster versions, in session_databases.cc.
   std::optional<std::uint32_t> database_named(std::string_view word) const;
@@ -310,7 +321,9 @@ class Session {
   void on_answer(Invoking&, const std::optional<ByteView>& value);
   void on_answer(Pushing&, const std::optional<ByteView>& value);
   void on_answer(Idle&, const std::optional<ByteView>&) {}
-  void reply_executed(const Transaction& transaction, const CommandReply::Array& replies);
+  void confirm_executed(Confirming executed);
+  void on_answer(Confirming& asked, const std::optional<ByteView>& value);
+  void reply_executed(Confirming& executed);
   const Object& branch_object() const;
   std::optional<CommandReply> branch_reply(ByteView result) const;
 
@@ -342,7 +355,7 @@ class Session {
   std::optional<WaitTicket> ticket_;  ///< Of the blocking command, if the object records waits.
   std::variant<Idle, Data, Versions, Executing, Pulling, Invoking, Pushing, Calling,
                AwaitingVersion, Resolving, Attempting, Parked, Consultation, Syncing, ReadingUser,
-               Paused, Unsubscribing, PendingSubscription>
+               Paused, Unsubscribing, PendingSubscription, Confirming>
       asked_;
   std::optional<Ask> ask_;  ///< To be made next.
   std::string output_;
@@ -362,6 +375,7 @@ class Session {
   Protocol protocol_ = Protocol::Resp2;
   Replies replies_ = Replies::On;
   std::uint32_t database_ = 0;
+  std::uint32_t queued_database_ = 0;   ///< After the SELECT commands of the open transaction.
   std::shared_ptr<const Served> used_;  ///< The object of the branch. Null: the port's own.
   Branch branch_ = 0;
   std::uint64_t stopped_procedures_ = 0;
@@ -369,6 +383,7 @@ class Session {
   std::string name_;
   std::string library_name_;
   std::string library_version_;
+  bool takes_redirects_ = false;  ///< CLIENT CAPA redirect. No node ever sends one.
 };
 
 }  // namespace parley::resp

@@ -145,7 +145,7 @@ void Session::on_answer(Attempting& asked, const std::optional<ByteView>& value)
     asked_ = Parked{};
     return host_.review_waiters();
   }
-  if (failed != nullptr && asked.is_retry) {
+  if (failed != nullptr && asked.is_retry && !facts_.like_valkey) {
     const bool lacks_group = failed->text.starts_with("NOGROUP");
     const bool reads_group =
         host_.waiters.command_of(id_).form.kind == BlockingForm::Kind::ConsumerGroup;

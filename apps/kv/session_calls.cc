@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/kv/client_control.h"
 #include "apps/kv/session.h"
 
 namespace parley::resp {
@@ -93,7 +94,7 @@ void Session::ask_executing(Transaction transaction) {
     watched.push_back({each.key, each.version, each.database});
   }
   const std::vector<DatabaseCommand> commands = commands_of(transaction);
-  if (watched.empty() && commands.empty()) return reply_executed(transaction, {});
+  if (watched.empty() && commands.empty()) return confirm_executed({std::move(transaction)});
   Bytes method = encode_exec(unstamped, watched, commands);
   const ReplyEstimate replies = estimate_replies(transaction);
   if (defers(transaction)) {
@@ -107,8 +108,8 @@ void Session::ask_executing(Transaction transaction) {
 
 void Session::on_answer(Executing& asked, const std::optional<ByteView>& value) {
   CommandReply answer = reply_of(facts_, result_of(value), false, host_);
-  if (const auto* replies = std::get_if<CommandReply::Array>(&answer.value)) {
-    return reply_executed(asked.transaction, *replies);
+  if (auto* replies = std::get_if<CommandReply::Array>(&answer.value)) {
+    return confirm_executed({std::move(asked.transaction), std::move(*replies)});
   }
   // A watched key had changed.
   if (std::holds_alternative<CommandReply::Nil>(answer.value)) {
@@ -118,10 +119,34 @@ void Session::on_answer(Executing& asked, const std::optional<ByteView>& value) 
   reply(answer);
 }
 
+void Session::confirm_executed(Confirming executed) {
+  for (; executed.item < executed.transaction.items().size(); ++executed.item) {
+    const Transaction::Item& item = executed.transaction.items()[executed.item];
+    if (!item.own || !item.query.empty()) ++executed.passed_replies;
+    if (!item.own || !controls_clients(item.words)) continue;
+    Consultation control{find_own_command(item.words.front()), item.words};
+    if (!item.query.empty() && executed.passed_replies <= executed.replies.size())
+      control.take_stored(executed.replies[executed.passed_replies - 1]);
+    ask_ = control.ask_peers(facts_, host_);
+    if (!ask_) continue;
+    asked_ = std::move(executed);
+    return;
+  }
+  reply_executed(executed);
+}
+
+void Session::on_answer(Confirming& asked, const std::optional<ByteView>& value) {
+  asked.answers[&asked.transaction.items()[asked.item++]] = reply_if_applied(value).value_or(
+      CommandReply{CommandReply::Array(1, unconfirmed_by("the other nodes"))});
+  confirm_executed(std::move(asked));
+}
+
 /// The port's own commands of the transaction find their places among the object's.
 /// What these answer is bounded by the object; those together by output_max, and the
 /// last one's size.
-void Session::reply_executed(const Transaction& transaction, const CommandReply::Array& replies) {
+void Session::reply_executed(Confirming& executed) {
+  const Transaction& transaction = executed.transaction;
+  const CommandReply::Array& replies = executed.replies;
   const CommandReply no_room = failure("ERR the replies of this transaction are too long");
   const CommandReply missing = failure("ERR the object's answer is malformed");
   auto next = replies.begin();
@@ -134,13 +159,14 @@ void Session::reply_executed(const Transaction& transaction, const CommandReply:
           answer == number_reply(0) && !host_.counts_across_nodes()) {
         append_reply(all, number_reply(host_.subscriptions.receivers_of(item.words[1])), protocol_);
       } else {
-        append_reply(all, answer, protocol_);
+        append_reply(all, answer, protocol_, facts_.like_valkey);
       }
       continue;
     }
     const std::size_t before = all.size();
     const bool has_room = own_bytes < output_max;
     Consultation asked{find_own_command(item.words.front()), item.words};
+    if (auto answers = executed.answers.extract(&item)) asked.peers = std::move(answers.mapped());
     if (!item.query.empty()) asked.take_stored(next == replies.end() ? missing : *next++);
     append_reply(all, has_room ? answer_own(asked) : no_room, protocol_);
     if (has_room) own_bytes += all.size() - before;
@@ -149,11 +175,14 @@ void Session::reply_executed(const Transaction& transaction, const CommandReply:
   if (!replies_now()) return;
   append_array_header(output_, transaction.items().size());
   output_ += all;
+  if (timed_) timed_->reply_bytes += std::ssize(all);
 }
 
 void Session::on_answer(Data& /*asked*/, const std::optional<ByteView>& value) {
   const Duration took = host_.steady_time() - began_at_;
   if (is_slow(took)) log_slow(SlowLog::excerpt_of(data_.words_asked(0)), took);
+  if (SlowLog& large = host_.command_log.large_replies; value && large.takes(std::ssize(*value)))
+    log_command(large, SlowLog::excerpt_of(data_.words_asked(0)), std::ssize(*value));
   data_.answer(value, host_, output_, protocol_, took);
 }
 

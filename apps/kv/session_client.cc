@@ -43,13 +43,15 @@ ClientInfo Session::info() const {
       .blocked = parked(),
       .monitors = host_.monitor.has(id_),
       .user = login_.name(),
-      .redirect = tracking_.redirect()};
+      .redirect = tracking_.redirect(),
+      .watched_keys = transaction_.watched().size(),
+      .takes_redirects = takes_redirects_};
 }
 
 CommandReply Session::client_info() {
   ClientInfo own = host_.with_socket_info(info());
   add_running_command(own, {"client", "info"});
-  return {"txt:" + client_lines({own}, facts_.address), CommandReply::Shape::Verbatim};
+  return {"txt:" + client_lines({own}, facts_), CommandReply::Shape::Verbatim};
 }
 
 CommandReply Session::client_list(const Consultation& asked) {
@@ -57,7 +59,8 @@ CommandReply Session::client_list(const Consultation& asked) {
   for (ClientInfo& each : clients) {
     if (each.id == id_) add_running_command(each, asked.words);
   }
-  return list_clients(facts_, std::move(clients), asked.words, items_in(asked.peers));
+  return list_clients(facts_, std::move(clients), asked.words, items_in(asked.peers),
+                      {id_, asked.names_known_user()});
 }
 
 /// CLIENT UNPAUSE always runs, so that a pause can be ended.
@@ -84,13 +87,9 @@ void Session::show_to_monitors(std::span<const std::string> words) {
 
 CommandReply Session::control_clients(const Consultation& asked) {
   const Words& words = asked.words;
-  ControlCaller caller{.id = id_,
-                       .named_user_exists = asked.stored && !items_in(*asked.stored).empty()};
+  ControlCaller caller{id_, asked.names_known_user()};
   const CommandReply own = control_local_clients(facts_, host_, words, caller);
   if (caller.is_killed) closing_ = true;
-  // The replies of a transaction cannot wait for the other nodes.
-  if (asked.stage != Consultation::Stage::Peers && error_in(own).empty() && host_.has_peers())
-    host_.ask_peers(words, {}, [](std::optional<ByteView> /*answers*/) {});
   return control_reply(words, own, items_in(asked.peers));
 }
 

@@ -18,10 +18,10 @@ namespace {
 constexpr std::size_t names_bytes_max = 256;
 
 constexpr Subcommand client_commands[] = {
-    {"caching", 3},      {"getname", 2},  {"getredir", 2}, {"id", 2},       {"info", 2},
-    {"kill", -3},        {"list", -2},    {"no-evict", 3}, {"no-touch", 3}, {"on-outage", 3},
-    {"pause", -3},       {"reply", 3},    {"setinfo", 4},  {"setname", 3},  {"tracking", -3},
-    {"trackinginfo", 2}, {"unblock", -3}, {"unpause", 2}};
+    {"caching", 3},   {"capa", -3},        {"getname", 2},  {"getredir", 2}, {"id", 2},
+    {"info", 2},      {"kill", -3},        {"list", -2},    {"no-evict", 3}, {"no-touch", 3},
+    {"on-outage", 3}, {"pause", -3},       {"reply", 3},    {"setinfo", 4},  {"setname", 3},
+    {"tracking", -3}, {"trackinginfo", 2}, {"unblock", -3}, {"unpause", 2}};
 
 /// Names end up in lines of CLIENT LIST.
 bool is_plain(std::string_view text) {
@@ -65,6 +65,8 @@ CommandReply Session::answer_own(const Consultation& asked) {
       return info_reply(asked);
     case Id::SlowLog:
       return host_.slow_log.answer(words);
+    case Id::CommandLog:
+      return host_.command_log.answer(words, host_.slow_log);
     case Id::PubSub:
       return pubsub(asked);
     case Id::Sentinel:
@@ -129,6 +131,10 @@ CommandReply Session::client(const Consultation& asked) {
     name_ = words[2];
     return ok_reply();
   }
+  if (name == "capa") {
+    for (const std::string& word : words) takes_redirects_ |= equal_words(word, "REDIRECT");
+    return ok_reply();
+  }
   if (name == "on-outage") {
     const bool closes = equal_words(words[2], "CLOSE");
     if (!closes && !equal_words(words[2], "ERROR"))
@@ -163,7 +169,9 @@ void Session::client_replies(const Words& words) {
   } else if (equal_words(mode, "SKIP")) {
     if (replies_ != Replies::Off) replies_ = Replies::SkipNext;
   } else {
-    refuse_command(ErrorKind::Command, "ERR CLIENT REPLY: expected ON, OFF or SKIP");
+    refuse_command(ErrorKind::Command, facts_.like_valkey
+                                           ? "ERR syntax error"
+                                           : "ERR CLIENT REPLY: expected ON, OFF or SKIP");
   }
 }
 
@@ -214,7 +222,8 @@ void Session::hello(const Consultation& asked) {
     return std::pair{text_reply(key), std::move(value)};
   };
   reply({CommandReply::Map{
-      entry("server", text_reply("parley")), entry("version", text_reply(redis_version)),
+      entry("server", text_reply(facts_.like_valkey ? "redis" : "parley")),
+      entry("version", text_reply(redis_version_of(facts_))),
       entry("proto", number_reply(static_cast<std::uint64_t>(protocol_))),
       entry("id", number_reply(id_)), entry("mode", text_reply("standalone")),
       entry("role", text_reply(host_.cluster_view().is_ready() ? "master" : "replica")),

@@ -21,6 +21,11 @@ std::optional<int> database_number(std::string_view word) {
   return number;
 }
 
+bool may_name_databases(std::string_view rules) {
+  const std::string lower = lower_case(rules);
+  return lower.find("dbs") != std::string::npos || lower.find("db=") != std::string::npos;
+}
+
 }  // namespace
 
 std::optional<std::uint32_t> Session::database_named(std::string_view word) const {
@@ -78,6 +83,11 @@ void Session::check_version(Judged& command, WordViews words) {
     if (facts_.commands.has_wait() && !subscribes_to_sentinel(words))
       command.version = cluster_version_waits;
     command.runs_anyway = !facts_.is_client;  // A gateway receives no messages below that version.
+  } else if (command.own != nullptr && command.own->id == OwnCommandId::Acl) {
+    // Whether `alldbs` reaches the store depends on the version.
+    if (facts_.has_shared_state() && std::ranges::any_of(words, may_name_databases))
+      command.version = valkey::cluster_version;
+    command.runs_anyway = true;
   } else if (command.own != nullptr && command.own->id == OwnCommandId::Exec) {
     bytes =
         transaction_.items().size() > early_version_commands_max ? SIZE_MAX : transaction_.bytes();

@@ -16,6 +16,7 @@
 #include "apps/kv/ask.h"
 #include "apps/kv/client_info.h"
 #include "apps/kv/client_pause.h"
+#include "apps/kv/command_log.h"
 #include "apps/kv/command_monitor.h"
 #include "apps/kv/command_statistics.h"
 #include "apps/kv/discovery.h"
@@ -36,6 +37,7 @@
 #include "core/api/object.h"
 #include "core/api/plugin.h"
 #include "core/objects/session_object.h"
+#include "plugins/kit/object/valkey_compatibility.h"
 
 namespace parley::resp {
 
@@ -69,6 +71,7 @@ struct PortFacts {
   Capabilities capabilities{backend, PARLEY_GUARANTEE_LOG};
   bool ordered_pipelines = true;
   bool closes_on_outage = false;
+  bool like_valkey = false;  ///< `compatibility` is "valkey-9".
   /// An object other than kv may have both commands, and yet refuse one inside the other.
   bool batches_transactions = runs_exec_in_batch(commands);
 
@@ -149,6 +152,9 @@ class SessionHost {
   /// The object after all methods that this node knows to be committed, valid until the node's next
   /// step. Null if the node has no replica that follows the log.
   virtual const Object* replica() { return nullptr; }
+  const valkey::Replica* valkey_replica() {
+    return dynamic_cast<const valkey::Replica*>(replica());
+  }
   /// Whether the node learns of the object's events, from its replica or from its backend.
   virtual bool follows_events() { return replica() != nullptr; }
   /// Whether `replica` is null only because this node is not among the members at present.
@@ -178,7 +184,7 @@ class SessionHost {
   /// The session has output that it did not ask for. This may close it.
   virtual void on_unasked_output(std::uint64_t /*client*/) {}
   /// Passes the result to ClientLink::take_answer once `tracker` knows of every change that it may
-  /// reflect. Returns false if this node cannot tell when that is.
+  /// reflect. Returns false if it does already.
   virtual bool answer_after_changes(std::uint64_t /*client*/, ByteView /*result*/) { return false; }
   /// To be called after `pause` has begun.
   virtual void review_pause() {}
@@ -203,8 +209,10 @@ class SessionHost {
   CommandMonitor monitor;
   LatencyMonitor latency;
   SlowLog slow_log;
+  CommandLog command_log;
   ScriptCache scripts;
   CommandStatistics statistics;
+  valkey::ExpiredCounts expired_before;                     ///< The last CONFIG RESETSTAT.
   std::map<std::string_view, std::int64_t> encoding_hints;  ///< Of CONFIG SET.
   /// Each download of an RDB file holds a copy, so its use count counts them.
   std::shared_ptr<void> download_token = std::make_shared<char>();

@@ -9,6 +9,13 @@
 #include "apps/service/key_count.h"
 
 namespace parley::resp {
+namespace {
+
+std::uint64_t unix_seconds_of(SessionHost& host) {
+  return (host.wall_clock_ms() & ~stamp_provisional_bit) / 1'000;
+}
+
+}  // namespace
 
 void Session::consult(Consultation asked) {
   ask_ = asked.ask_store(facts_, host_);
@@ -31,7 +38,7 @@ void Session::on_answer(Consultation& asked, const std::optional<ByteView>& valu
 }
 
 void Session::conclude(Consultation asked) {
-  ask_ = asked.ask_peers(host_);
+  ask_ = asked.ask_peers(facts_, host_);
   if (ask_) {
     asked_ = std::move(asked);
     return;
@@ -76,6 +83,9 @@ void Session::end_timing() {
   const Duration took = host_.steady_time() - began_at_;
   host_.statistics.add(timed_->own, timed_->index, took);
   if (timed_->has_failed) ++host_.statistics.of(timed_->own, timed_->index).failed;
+  SlowLog& large = host_.command_log.large_replies;
+  if (!timed_->words.empty() && large.takes(timed_->reply_bytes))
+    log_command(large, timed_->words, timed_->reply_bytes);
   if (!timed_->words.empty() && is_slow(took)) {
     log_slow(std::move(timed_->words), took);
   }
@@ -83,14 +93,23 @@ void Session::end_timing() {
 }
 
 void Session::log_slow(Words excerpt, Duration took) {
-  const std::uint64_t unix_seconds = (host_.wall_clock_ms() & ~stamp_provisional_bit) / 1'000;
-  if (host_.latency.is_slow(took)) host_.latency.add(unix_seconds, took);
-  if (!host_.slow_log.is_slow(took)) return;
-  host_.slow_log.add({.unix_seconds = unix_seconds,
-                      .took = took,
-                      .address = peer_,
-                      .name = name_,
-                      .words = std::move(excerpt)});
+  if (host_.latency.is_slow(took)) host_.latency.add(unix_seconds_of(host_), took);
+  if (host_.slow_log.is_slow(took)) log_command(host_.slow_log, std::move(excerpt), took / 1us);
+}
+
+void Session::log_if_large(WordViews request) {
+  std::int64_t bytes = 0;
+  for (const std::string_view word : request) bytes += std::ssize(word);
+  SlowLog& log = host_.command_log.large_requests;
+  if (log.takes(bytes)) log_command(log, SlowLog::excerpt_of(request), bytes);
+}
+
+void Session::log_command(SlowLog& log, Words excerpt, std::int64_t amount) {
+  log.add({.unix_seconds = unix_seconds_of(host_),
+           .amount = amount,
+           .address = peer_,
+           .name = name_,
+           .words = std::move(excerpt)});
 }
 
 }  // namespace parley::resp

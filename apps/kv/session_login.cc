@@ -73,7 +73,8 @@ bool Session::must_read_user(const Judged& command, WordViews words) const {
 
 std::optional<Login::Denial> Session::denial_of(const OwnCommand* own, WordViews words) const {
   using Id = OwnCommandId;
-  if (own == nullptr) return login_.check(words);
+  const std::uint32_t database = transaction_.is_open() ? queued_database_ : database_;
+  if (own == nullptr) return login_.check(words, database);
   if (own->id == Id::Exec) {
     for (const Transaction::Item& item : transaction_.items()) {
       if (auto denial = item.own ? login_.check(views_of(item.words)) : std::nullopt) return denial;
@@ -83,12 +84,12 @@ std::optional<Login::Denial> Session::denial_of(const OwnCommand* own, WordViews
   if (own->id == Id::Call && words.size() > 1) {
     object = words[std::min(called_name_at(words[1]), words.size() - 1)];
   } else if (own->id != Id::Pull && own->id != Id::Invoke && own->id != Id::Push) {
-    return login_.check(words);
+    return login_.check(words, database);
   }
   // The store checks the command that such a call carries.
   if (object == facts_.object_name)
-    return login_.check(words.first(std::min<std::size_t>(words.size(), 2)));
-  return login_.check(views_of({std::string{own->name}, key_of_object(object)}));
+    return login_.check(words.first(std::min<std::size_t>(words.size(), 2)), database);
+  return login_.check(views_of({std::string{own->name}, key_of_object(object)}), database);
 }
 
 void Session::on_answer(ReadingUser& /*asked*/, const std::optional<ByteView>& value) {
@@ -101,7 +102,10 @@ void Session::on_answer(ReadingUser& /*asked*/, const std::optional<ByteView>& v
     const std::optional<Login::Denial> denial = denial_of(command.own, views_of(command.words));
     if (!denial) return;
     log_denial(*denial, login_.name());
-    answer = denial->error;
+    answer = facts_.like_valkey && error_in(denial->error).starts_with("NOPERM")
+                 ? failure("NOPERM " +
+                           valkey::denial_text(login_.name(), denial->reason, denial->object))
+                 : denial->error;
     command.refusal_kind = ErrorKind::Authentication;
   }
   const OwnCommand* const own = std::exchange(command.own, nullptr);
@@ -122,7 +126,7 @@ bool Session::on_user_changed(std::string_view user, std::string_view record,
 
 void Session::log_denial(const Login::Denial& denial, std::string_view user) {
   constexpr std::size_t user_size_max = 256;
-  std::string line = client_lines({host_.with_socket_info(info())}, facts_.address);
+  std::string line = client_lines({host_.with_socket_info(info())}, facts_);
   line.pop_back();
   host_.denials.add({denial.reason, transaction_.is_open() ? "multi" : "toplevel", denial.object,
                      std::string{user.substr(0, user_size_max)}, std::move(line),

@@ -87,8 +87,10 @@ void Session::on_answer(Syncing& asked, const std::optional<ByteView>& value) {
     return refuse_command(ErrorKind::Command, "ERR this node is already sending " +
                                                   std::to_string(downloads_max) + " RDB files");
   }
-  download_ = Download{convertible->foreign_file_writer(), make_end_mark(facts_.life ^ id_),
-                       host_.download_token};
+  const valkey::Replica* const newer = facts_.like_valkey ? host_.valkey_replica() : nullptr;
+  download_ =
+      Download{newer != nullptr ? newer->valkey_file_writer() : convertible->foreign_file_writer(),
+               make_end_mark(facts_.life ^ id_), host_.download_token};
   output_ += "$EOF:" + download_->end_mark + "\r\n";
 }
 

@@ -15,26 +15,26 @@ CommandReply slow_entry_reply(const SlowLog::Entry& entry) {
   for (const std::string& word : entry.words) words.push_back({word});
   return {CommandReply::Array{number_reply(entry.id),
                               number_reply(entry.unix_seconds),
-                              {std::int64_t{entry.took / 1us}},
+                              {entry.amount},
                               {std::move(words)},
                               {entry.address},
                               {entry.name}}};
 }
 
-}  // namespace
-
-bool SlowLog::has_secret(std::span<const std::string> words) {
+template <class Word>
+bool may_have_secret(std::span<const Word> words) {
   // Refused commands are logged too, so CONFIG SET requirepass must be covered.
   return equal_words(words[0], "AUTH") || equal_words(words[0], "HELLO") ||
          ((equal_words(words[0], "CONFIG") || equal_words(words[0], "ACL")) && words.size() > 3);
 }
 
-Words SlowLog::excerpt_of(std::span<const std::string> words) {
+template <class Word>
+Words logged_excerpt(std::span<const Word> words) {
   constexpr std::size_t words_max = 32;
   constexpr std::size_t word_size_max = 128;
-  const bool is_secret = has_secret(words);
+  const bool is_secret = may_have_secret(words);
   Words kept;
-  for (const std::string& word : words) {
+  for (const std::string_view word : words) {
     if (kept.size() + 1 == words_max && words.size() > words_max) {
       kept.push_back("... (" + std::to_string(words.size() - kept.size()) + " more arguments)");
       break;
@@ -43,11 +43,25 @@ Words SlowLog::excerpt_of(std::span<const std::string> words) {
       kept.emplace_back("(redacted)");
       continue;
     }
-    kept.push_back(word.substr(0, word_size_max));
+    kept.emplace_back(word.substr(0, word_size_max));
     if (word.size() <= word_size_max) continue;
     kept.back() += "... (" + std::to_string(word.size() - word_size_max) + " more bytes)";
   }
   return kept;
+}
+
+}  // namespace
+
+bool SlowLog::has_secret(std::span<const std::string> words) {
+  return may_have_secret(words);
+}
+
+Words SlowLog::excerpt_of(std::span<const std::string> words) {
+  return logged_excerpt(words);
+}
+
+Words SlowLog::excerpt_of(WordViews words) {
+  return logged_excerpt(words);
 }
 
 void SlowLog::add(Entry entry) {

@@ -4,6 +4,7 @@
 #include "apps/control/health/node_health.h"
 #include "apps/host/node/node_service.h"
 #include "apps/kv/command_words.h"
+#include "apps/service/resp_settings.h"
 #include "core/api/store.h"
 
 namespace parley::resp {
@@ -31,6 +32,7 @@ ClusterView view_of_cluster(const ClientPortParts& parts, const PortFacts& facts
   ClusterView view{.deployment = facts.deployment,
                    .unready_because = parts.service.unready_because(only)};
   const Tables& tables = parts.driver.node().tables();
+  view.all_primaries = resp_of(tables.deployment).all_primaries;
   if (const InstanceRoute* const route = tables.instance(facts.object_name)) {
     const auto* const store = tables.catalogue->store(route->store.name);
     view.is_durable = store != nullptr && store->durable();

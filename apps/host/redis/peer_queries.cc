@@ -4,7 +4,9 @@
 #include "apps/control/health/heartbeat.h"
 #include "apps/host/links/links.h"
 #include "apps/host/os/entropy.h"
+#include "apps/host/os/log.h"
 #include "apps/kv/client_control.h"
+#include "apps/service/resp_settings.h"
 
 namespace parley::resp {
 namespace {
@@ -12,6 +14,8 @@ namespace {
 constexpr std::uint8_t peer_question = 16;
 constexpr std::uint8_t peer_answer = 17;
 constexpr Duration peer_deadline_interval = 50ms;
+/// Nodes that share no object, such as two gateways, are linked only on demand.
+constexpr Duration peer_link_wait_max = 500ms;
 
 }  // namespace
 
@@ -41,16 +45,28 @@ PrincipalSet PeerQueries::reachable() const {
 }
 
 void PeerQueries::ask(const Words& question, Duration timeout, Ask::Done done) {
-  const PrincipalSet awaited = reachable();
   const bool controls = controls_clients(question);
   if (rounds_.empty()) timer_.start_after(peer_deadline_interval);
-  rounds_.emplace(++last_round_, Round{awaited, SteadyClock::now() + timeout, std::move(done),
-                                       controls, controls ? awaited : PrincipalSet{}});
-  const Bytes content = encode_words(unstamped, question);
-  awaited.for_each(
-      [&](PrincipalId peer) { send(peer, last_round_, peer_question, content, controls); });
+  const SteadyClock::time_point now = SteadyClock::now();
+  Round round{.question = encode_words(unstamped, question),
+              .links_deadline = controls ? now + peer_link_wait_max : now,
+              .deadline = now + timeout,
+              .done = std::move(done),
+              .controls = controls,
+              .unasked = peers(),
+              .unconfirmed = controls ? peers() : PrincipalSet{}};
+  ask_linked(++last_round_, round);
+  if (rounds_.emplace(last_round_, std::move(round)).first->second.is_over(now))
+    finish(last_round_);
+}
+
+void PeerQueries::ask_linked(std::uint64_t number, Round& round) const {
+  const PrincipalSet linked = round.unasked & reachable();
+  linked.for_each(
+      [&](PrincipalId peer) { send(peer, number, peer_question, round.question, round.controls); });
+  round.unasked = round.unasked - linked;
+  round.awaited |= linked;
   parts_.links.flush();
-  if (awaited.empty()) finish(last_round_);
 }
 
 void PeerQueries::send(PrincipalId to, std::uint64_t round, std::uint8_t kind, ByteView content,
@@ -108,15 +124,24 @@ bool PeerQueries::on_frame(PrincipalId from, ByteView frame) {
                  (std::holds_alternative<std::int64_t>(answer->value) && is_authentic()))) {
     round.answers.push_back(*std::move(answer));
     round.unconfirmed.erase(from);
+  } else if (answer && std::holds_alternative<CommandReply::Failure>(answer->value)) {
+    round.unable.insert(from);
   }
-  if (round.awaited.empty()) finish(number);
+  if (round.is_over(SteadyClock::now())) finish(number);
   return true;
 }
 
 void PeerQueries::finish(std::uint64_t round) {
   Round ended = std::move(rounds_.extract(round).mapped());
+  const Deployment& deployment = parts_.tables.deployment;
+  // Clients of release 0.3.0 rely on these commands while a node is down or not yet upgraded.
+  const PrincipalSet excused =
+      resp_of(deployment).like_valkey ? PrincipalSet{} : ended.unasked | ended.unable;
   ended.unconfirmed.for_each([&](PrincipalId peer) {
-    ended.answers.push_back(unconfirmed_by(parts_.tables.deployment.principals[peer.value].name));
+    const std::string& name = deployment.principals[peer.value].name;
+    if (!excused.contains(peer)) return ended.answers.push_back(unconfirmed_by(name));
+    log_warning(deployment.principals[parts_.self.value].name,
+                name + " did not run a CLIENT KILL, UNBLOCK or PAUSE; repeat it there");
   });
   ended.done(encode_result({CallResultKind::Ok, encode_command_reply({std::move(ended.answers)})}));
 }
@@ -124,8 +149,9 @@ void PeerQueries::finish(std::uint64_t round) {
 void PeerQueries::on_timer() {
   const SteadyClock::time_point now = SteadyClock::now();
   for (auto next = rounds_.begin(); next != rounds_.end();) {
-    const auto& [number, round] = *next++;
-    if (round.deadline <= now) finish(number);
+    auto& [number, round] = *next++;
+    if (now < round.links_deadline) ask_linked(number, round);
+    if (round.is_over(now)) finish(number);
   }
   if (!rounds_.empty()) timer_.start_after(peer_deadline_interval);
 }

@@ -22,8 +22,8 @@ class PeerQueries {
   /// `parts` outlives this.
   PeerQueries(const ClientPortParts& parts, Answerer answerer);
 
-  /// The other nodes that have a Redis port and a link. It dials those without one.
-  PrincipalSet reachable() const;
+  /// The other nodes that have a Redis port.
+  PrincipalSet peers() const;
   /// `done` gets an array of the answers that come in time.
   void ask(const Words& question, Duration timeout, Ask::Done done);
   /// Returns false if the frame is no such message.
@@ -31,12 +31,20 @@ class PeerQueries {
 
  private:
   struct Round {
-    PrincipalSet awaited;
+    Bytes question;
+    SteadyClock::time_point links_deadline;
     SteadyClock::time_point deadline;
     Ask::Done done;
     bool controls;
+    PrincipalSet unasked;
     PrincipalSet unconfirmed;
+    PrincipalSet awaited{};
+    PrincipalSet unable{};  ///< They have refused the command, as release 0.3.0 does.
     CommandReply::Array answers{};
+
+    bool is_over(SteadyClock::time_point now) const {
+      return deadline <= now || (awaited.empty() && (unasked.empty() || links_deadline <= now));
+    }
   };
 
   struct Control {
@@ -45,7 +53,9 @@ class PeerQueries {
     Words words;
   };
 
-  PrincipalSet peers() const;
+  /// The peers that have a link. It dials the others.
+  PrincipalSet reachable() const;
+  void ask_linked(std::uint64_t number, Round& round) const;
   void send(PrincipalId to, std::uint64_t round, std::uint8_t kind, ByteView content,
             bool seals) const;
   void run_controls();

@@ -180,6 +180,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
     facts_.login_timeout = resp.login_timeout;
     facts_.ordered_pipelines = resp.ordered_pipelines;
     facts_.closes_on_outage = resp.closes_on_outage;
+    facts_.like_valkey = resp.like_valkey;
     facts_.password = secrets.password;
     tls_ = secrets.tls;
     facts_.served = served_by_node(parts_.objects, resp);
@@ -258,7 +259,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
 
   /// Nodes of earlier releases would not answer.
   bool has_peers() override {
-    return cluster_version() >= cluster_version_waits && !peers_.reachable().empty();
+    return cluster_version() >= cluster_version_waits && !peers_.peers().empty();
   }
   void ask_peers(const Words& question, Duration timeout, const Ask::Done& done) override {
     peers_.ask(question, timeout, done);

@@ -31,7 +31,7 @@ CommandReply generate_password(SessionHost& host, const Words& words) {
 
 }  // namespace
 
-Words acl_query(const PortFacts& facts, const Words& words) {
+Words acl_query(const PortFacts& facts, const Words& words, std::uint32_t cluster_version) {
   if (check_subcommand(words, acl_commands)) return {};
   const std::string name = lower_case(words[1]);
   Words query = words;
@@ -45,7 +45,7 @@ Words acl_query(const PortFacts& facts, const Words& words) {
   if (name != "setuser") return {};
   for (std::string& rule : std::span{query}.subspan(3)) {
     if (!rule.starts_with('>') && !rule.starts_with('<')) {
-      rule = without_inert_rules(rule);
+      rule = without_inert_rules(rule, cluster_version >= valkey::cluster_version);
       continue;
     }
     const CommandReply hash = facts.commands.ask_empty({"PARLEY.RULES", "HASH", rule.substr(1)});
@@ -70,7 +70,8 @@ CommandReply answer_acl(const PortFacts& facts, SessionHost& host, const Login& 
   if (name == "setuser" || name == "deluser" || facts.commands.find("parley.users") == nullptr) {
     return failure("ERR users need " + std::string{shared_state_needs});
   }
-  if (name != "cat") return facts.commands.ask_empty(acl_query(facts, words));
+  if (name != "cat")
+    return facts.commands.ask_empty(acl_query(facts, words, host.cluster_version()));
   Words question = words;
   question.front() = "PARLEY.RULES";
   return facts.commands.ask_empty(question);

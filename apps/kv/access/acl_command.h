@@ -10,7 +10,7 @@
 namespace parley::resp {
 
 /// The store's command for these words of ACL; empty if the node answers alone.
-Words acl_query(const PortFacts& facts, const Words& words);
+Words acl_query(const PortFacts& facts, const Words& words, std::uint32_t cluster_version);
 CommandReply answer_acl(const PortFacts& facts, SessionHost& host, const Login& login,
                         const Consultation& asked);
 

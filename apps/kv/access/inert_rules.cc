@@ -34,8 +34,6 @@ constexpr AbsentNames absent_names[] = {
     {"script|", " show "}};
 
 bool is_inert_rule(std::string_view rule) {
-  // Every user may use all databases. A rule that restricts them is refused.
-  if (equal_words(rule, "ALLDBS")) return true;
   if (!rule.starts_with('+') && !rule.starts_with('-')) return false;
   const std::string name = lower_case(rule.substr(1));
   return std::ranges::any_of(absent_names, [&](const AbsentNames& row) {
@@ -47,13 +45,13 @@ bool is_inert_rule(std::string_view rule) {
 
 }  // namespace
 
-std::string without_inert_rules(std::string_view word) {
+std::string without_inert_rules(std::string_view word, bool has_database_rules) {
   std::string kept = word.starts_with('(') ? "(" : "";
   const std::string_view end = word.ends_with(')') ? ")" : "";
   word = word.substr(kept.size(), word.size() - kept.size() - end.size());
   for (;; kept += ' ') {
     const std::string_view rule = word.substr(0, word.find(' '));
-    if (!is_inert_rule(rule)) kept += rule;
+    if (!is_inert_rule(rule) && (has_database_rules || !equal_words(rule, "ALLDBS"))) kept += rule;
     if (rule.size() == word.size()) return kept.append(end);
     word.remove_prefix(rule.size() + 1);
   }

@@ -10,7 +10,8 @@
 
 namespace parley::resp {
 
-/// `word` is an argument of ACL SETUSER: a rule, a selector, or a part of a selector.
-std::string without_inert_rules(std::string_view word);
+/// `word` is an argument of ACL SETUSER: a rule, a selector, or a part of a selector. Without
+/// `has_database_rules`, every user may use all databases.
+std::string without_inert_rules(std::string_view word, bool has_database_rules);
 
 }  // namespace parley::resp

@@ -43,11 +43,11 @@ std::string Login::token() const {
   return is_default() ? "" : std::to_string(id_) + ':' + name_;
 }
 
-std::optional<Login::Denial> Login::check(WordViews words) const {
+std::optional<Login::Denial> Login::check(WordViews words, std::uint32_t database) const {
   if (is_default()) return std::nullopt;
   // A longer word is no key and no channel, and need not be copied.
   constexpr std::size_t word_size_max = (std::size_t{64} << 10) + 1;
-  Words question{"PARLEY.RULES", "CHECK", record_};
+  Words question{"PARLEY.DB", std::to_string(database), "PARLEY.RULES", "CHECK", record_};
   for (const std::string_view word : words) question.emplace_back(word.substr(0, word_size_max));
   CommandReply verdict = commands_->ask_empty(question);
   if (verdict == ok_reply()) return std::nullopt;

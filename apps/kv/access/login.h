@@ -36,7 +36,7 @@ class Login {
   /// The user as PARLEY.AS takes it. Empty for the default user.
   std::string token() const;
 
-  std::optional<Denial> check(WordViews words) const;
+  std::optional<Denial> check(WordViews words, std::uint32_t database = 0) const;
   bool may_keep(const Subscriptions& subscriptions, Subscriptions::Client client) const;
 
  private:

@@ -26,7 +26,10 @@ void ReplicaBarrier::await(Done done) {
 
 void ReplicaBarrier::read_revision() {
   served_ = std::exchange(waiting_, {});
-  Call read = call_of(facts_, revision_method(), true);
+  awaits_mark_ = host_.replica() == nullptr && host_.follows_events() &&
+                 host_.cluster_version() >= valkey::cluster_version;
+  Call read = awaits_mark_ ? call_of(facts_, encode_words(unstamped, {"PARLEY.TRACK"}), false)
+                           : call_of(facts_, revision_method(), true);
   // A waiter may have to sit out two reads.
   read.timeout /= 2;
   deadline_ = host_.steady_time() + read.timeout;
@@ -42,8 +45,10 @@ void ReplicaBarrier::read_revision() {
 
 void ReplicaBarrier::check_replica() {
   const Object* const replica = host_.replica();
-  const bool can_catch_up = revision_ && replica != nullptr;
-  const bool has_caught_up = can_catch_up && revision_of(*replica) >= revision_;
+  const bool can_catch_up =
+      revision_ && (replica != nullptr || (awaits_mark_ && !host_.tracker.empty()));
+  const bool has_caught_up =
+      can_catch_up && (replica == nullptr ? marked_ : revision_of(*replica)) >= revision_;
   if (can_catch_up && !has_caught_up && host_.steady_time() < deadline_)
     return timer_->start_after(barrier_poll_interval);
   for (const Done& done : std::exchange(served_, {})) done(has_caught_up);

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Waits until this node's replica has applied every write that has been acknowledged so far. A
-// linearizable read returns the store's revision, and all waiters of one moment share it. Pure: the
+// linearizable read returns the store's revision, and all waiters of one moment share it. A gateway
+// has no replica, so it sends PARLEY.TRACK and waits for the event of that command. Pure: the
 // service supplies its time and its timer.
 #pragma once
 
@@ -19,6 +20,10 @@ class ReplicaBarrier {
 
   /// `done` runs in a later task.
   void await(Done done);
+  /// Takes the revision in the event of a PARLEY.TRACK.
+  void on_mark(std::uint64_t revision) {
+    marked_ = std::max(marked_, static_cast<std::int64_t>(revision));
+  }
 
  private:
   void read_revision();
@@ -31,6 +36,8 @@ class ReplicaBarrier {
   std::vector<Done> served_;   ///< By the present one.
   bool is_busy_ = false;
   std::optional<std::int64_t> revision_;
+  bool awaits_mark_ = false;
+  std::int64_t marked_ = 0;
   Duration deadline_{};
   std::unique_ptr<ServiceDriver::Timer> timer_;
 };

@@ -27,7 +27,7 @@ struct CheckText {
   const char* why_not;
 };
 /// In the order of RedisCheck.
-constexpr std::array<CheckText, 11> redis_checks{{
+constexpr std::array<CheckText, 12> redis_checks{{
     {"redis_pipeline_prefix", "command", "no pipeline was sent"},
     {"redis_watch", "transaction", "no transaction was answered"},
     {"redis_key_lifetime", "key", "no key with a deadline was written and read"},
@@ -39,6 +39,7 @@ constexpr std::array<CheckText, 11> redis_checks{{
     {"redis_message_durable", "message", "no message was received"},
     {"redis_user_rules", "command", "no user was created"},
     {"redis_invalidation", "key", "no tracked key was changed"},
+    {"redis_client_control", "command", "no CLIENT UNBLOCK or PAUSE was confirmed"},
 }};
 
 /// The most advanced correct replica, if all run and the gateway has received all its events.

@@ -30,6 +30,7 @@ enum class RedisCheck : std::uint8_t {
   MessageDurable,
   UserRules,
   Invalidation,
+  ClientControl,
 };
 
 class RedisWorkload {

@@ -32,6 +32,8 @@ void run_user(RedisWorkload& workload);
 /// A client that tracks a key gets an invalidation when it changes: for its own write, with the
 /// reply.
 void run_tracking(RedisWorkload& workload);
+/// CLIENT UNBLOCK and PAUSE reach a client of any node.
+void run_client_control(RedisWorkload& workload);
 
 struct NamedScenario {
   const char* name;
@@ -50,6 +52,7 @@ inline constexpr auto all_scenarios = std::to_array<NamedScenario>({
     {"subscriber", run_subscriber, Capability::Events},
     {"user", run_user, Capability::WholeState, true},
     {"tracking", run_tracking, Capability::Events, true},
+    {"client_control", run_client_control, Capability::Events, true},
 });
 
 /// The command in a random form that the backend supports: as it is, in a script, in a transaction,

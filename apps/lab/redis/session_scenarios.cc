@@ -70,7 +70,7 @@ void expect_invalidation(RedisWorkload& workload, const std::string& key,
 void change_own_key(RedisWorkload& workload, const std::string& key, SimulatedClient& reader,
                     SimulatedClient& listener) {
   reader.send({{"SET", key, "1"}}, workload.draw_timeout(), [&, key](const Exchange& written) {
-    const bool is_due = all_succeeded(written) && reader.is_at_replica();
+    const bool is_due = all_succeeded(written);
     listener.send({{"PING"}}, workload.draw_timeout(), [&, key, is_due](const Exchange& pinged) {
       if (is_due && all_succeeded(pinged))
         expect_invalidation(workload, key, listener, "with the reply to its own write");
@@ -122,7 +122,7 @@ void run_tracking(RedisWorkload& workload) {
              {"GET", key}},
             workload.draw_timeout(), [&, key, give_up](const Exchange& read) {
               if (!all_succeeded(read)) return give_up();
-              const bool writes_itself = reader.is_at_replica() && workload.below(2) == 0;
+              const bool writes_itself = workload.below(2) == 0;
               (writes_itself ? change_own_key : change_tracked_key)(workload, key, reader,
                                                                     listener);
             });

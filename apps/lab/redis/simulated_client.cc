@@ -56,9 +56,9 @@ void SimulatedClient::finish() {
   workload_.on_exchange_ended();
 }
 
-bool SimulatedClient::is_at_replica() const {
+std::uint64_t SimulatedClient::calls() const {
   const std::shared_ptr<SimulatedLink> link = link_.lock();
-  return link != nullptr && link->port().replica() != nullptr;
+  return link == nullptr ? 0 : link->calls();
 }
 
 bool SimulatedClient::is_parked() const {

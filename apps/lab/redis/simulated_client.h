@@ -34,7 +34,8 @@ class SimulatedClient {
   bool is_waiting() const { return done_ != nullptr; }
   /// What INFO would tell another client of the same node.
   bool is_parked() const;
-  bool is_at_replica() const;
+  /// How many calls its node has made for it.
+  std::uint64_t calls() const;
   /// The payloads that its subscriptions have received.
   const Words& messages() const { return messages_; }
 

@@ -93,6 +93,7 @@ SimulatedPort::SimulatedPort(ObjectService& service, InstanceId object, Duration
   facts_.request_timeout = request_timeout;
   // Any connection can choose either response, so every deployment is run with both.
   facts_.closes_on_outage = seed % 2 == 0;
+  last_id_ = seed >> 24;  // So that an id names one client of the whole run.
   facts_.life = driver_.draw_number();
   facts_.served = served_by_node(service, {.object = facts_.object_name});
   check_timer_->start_after(parked_check_interval);

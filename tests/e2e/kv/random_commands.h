@@ -35,8 +35,8 @@ class RandomCommands {
       const bool blocks = focus_ != nullptr && prng_.below(4) == 0;
       transaction.push_back(blocks ? make(pick(templates::blocking)) : command());
     }
-    // Valkey aborts the transaction after these errors.
-    if (peer_ == Peer::Redis7) {
+    // Unlike Valkey, Redis 8 runs the transaction after these errors.
+    if (peer_ != Peer::Redis8) {
       if (prng_.below(10) == 0) transaction.push_back(expand("MULTI"));
       if (prng_.below(20) == 0) transaction.push_back(expand("WATCH key:b"));
     }
@@ -89,9 +89,6 @@ class RandomCommands {
     }
     Request words = expand("EVAL|EVAL|EVAL|EVAL_RO 2 $key $key $value $value");
     words.emplace(words.begin() + 1, pick(templates::scripts));
-    // Newer servers pass a fraction to a command with fewer digits.
-    if (peer_ != Peer::Redis7 && words[1].find(" / 3") != std::string::npos)
-      words[1] = "return 1 / 3";
     // Redis 8.8.0 copies a line break into the error of a script, which makes two replies of it.
     if (peer_ == Peer::Redis8 && words[1].find("error(ARGV[2])") != std::string::npos)
       std::erase_if(words.back(), [](char c) { return c == '\r' || c == '\n'; });

@@ -129,6 +129,8 @@ class NodeConnection {
 
 class RedisTypesDifferenceTest : public KvCluster {
  protected:
+  explicit RedisTypesDifferenceTest(const std::string& resp = {}) : KvCluster(resp) {}
+
   void compare_with(const std::string& program, Peer peer,
                     const std::vector<const templates::Lines*>& types, std::size_t rounds) {
     RedisServer redis{directory_, program};
@@ -154,6 +156,11 @@ class RedisTypesDifferenceTest : public KvCluster {
       }
     }
   }
+};
+
+class CurrentServersDifferenceTest : public RedisTypesDifferenceTest {
+ protected:
+  CurrentServersDifferenceTest() : RedisTypesDifferenceTest("compatibility = \"valkey-9\"\n") {}
 
   void compare_with_current(const std::string& name,
                             const std::vector<const templates::Lines*>& types,
@@ -172,17 +179,17 @@ TEST_F(RedisTypesDifferenceTest, CommandsOfEveryTypeAndScriptsHaveTheSameReplies
   compare_with("redis-server", Peer::Redis7, RandomCommands::types, repetitions(2));
 }
 
-TEST_F(RedisTypesDifferenceTest, Valkey9HasTheSameReplies) {
+TEST_F(CurrentServersDifferenceTest, Valkey9HasTheSameReplies) {
   std::vector<const templates::Lines*> types = RandomCommands::types;
   types.insert(types.end(), {&templates::newer, &templates::only_in_valkey});
   compare_with_current("valkey", types);
 }
 
-TEST_F(RedisTypesDifferenceTest, TheNewerCommandsOfRedis8HaveTheSameReplies) {
+TEST_F(CurrentServersDifferenceTest, TheNewerCommandsOfRedis8HaveTheSameReplies) {
   // The streams are here for the lag of groups. Redis 8 refuses more IDs in XSETID than 7.0 does.
   templates::Lines streams = templates::streams;
   std::erase_if(streams, [](std::string_view line) { return line.starts_with("XSETID"); });
-  compare_with_current("redis", {&templates::newer, &templates::only_in_redis_8, &streams}, 2);
+  compare_with_current("redis", {&templates::newer, &templates::only_in_redis_8, &streams}, 3);
 }
 
 std::uint64_t wall_clock_ms() {

@@ -181,9 +181,8 @@ class ReplyComparison {
     }
     if (is_xinfo && peer_ == Peer::Redis8) return group_counts(theirs) == group_counts(ours);
     if (peer_ == Peer::Redis7) return agree_exactly(request, theirs, ours);
-    // Newer servers describe streams with more fields, and create consumers earlier.
-    return is_xinfo || (request.size() > 1 && request[1] == "CREATECONSUMER") ||
-           agree_exactly(request, without_wording(theirs), without_wording(ours));
+    // Valkey counts the lag of groups differently.
+    return is_xinfo || agree_exactly(request, without_wording(theirs), without_wording(ours));
   }
 
   static bool agree_exactly(const Request& request, const std::string& theirs,

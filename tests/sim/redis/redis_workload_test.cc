@@ -47,15 +47,15 @@ struct SimulatedBackend {
   std::uint64_t first_mutant_seed = 1;  ///< Shortens the search where seeds are slow.
 };
 
-constexpr SimulatedBackend backends[] = {{"kv_redis_store.toml", 90, 11},
-                                         {"kv_chain.toml", 90, 11},
-                                         {"kv_primary_backup.toml", 90, 11},
-                                         {"kv_vertical_paxos.toml", 90, 11},
-                                         {"kv_caspaxos.toml", 30, 3, 7},
-                                         {"kv_program.toml", 30, 11},
-                                         {"byzantine/pbft.toml", 30, 11, 1},
-                                         {"byzantine/hotstuff.toml", 30, 11, 1, 190},
-                                         {"kv_raft.toml", 30, 11}};
+constexpr SimulatedBackend backends[] = {{"kv_redis_store.toml", 90, 12},
+                                         {"kv_chain.toml", 90, 12},
+                                         {"kv_primary_backup.toml", 90, 12},
+                                         {"kv_vertical_paxos.toml", 90, 12},
+                                         {"kv_caspaxos.toml", 30, 3, 8},
+                                         {"kv_program.toml", 30, 12},
+                                         {"byzantine/pbft.toml", 30, 12, 1},
+                                         {"byzantine/hotstuff.toml", 30, 12, 1, 190},
+                                         {"kv_raft.toml", 30, 12}};
 
 TEST(RedisWorkloadTest, EveryBackendPassesTheChecksThatItHasTheCapabilitiesFor) {
   for (const auto& [deployment, seeds, checks_made, skipped, first_mutant_seed] : backends) {
@@ -99,7 +99,11 @@ TEST(RedisWorkloadTest, EverySeededBugIsFound) {
                             {ForgetsFailedWatch, "redis_watch"},
                             {PopOutlivesClient, "redis_job_kept"},
                             {OvertakesParkedClient, "redis_parked_first"},
-                            {DeliversEarlierMessages, "redis_message_order"}};
+                            {DeliversEarlierMessages, "redis_message_order"},
+                            {RepliesBeforeInvalidation, "redis_invalidation"},
+                            {KillStaysLocal, "redis_user_rules"},
+                            {UnblockStaysLocal, "redis_client_control"},
+                            {PauseStaysLocal, "redis_client_control"}};
   for (const auto& [mutation, check] : mutants) {
     const std::string found =
         first_violation(run_seeds("kv_redis_store.toml", redis_plan(), 3'000, mutation));

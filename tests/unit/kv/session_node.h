@@ -45,6 +45,7 @@ class SessionNode : public ::testing::Test, public SessionHost {
     copy_leader();
   }
 
+  void answer_like_valkey() { facts_.like_valkey = true; }
   void copy_leader() { replica_ = leader_; }
   void catch_up() {
     for (copy_leader(); review(); copy_leader()) {
@@ -140,9 +141,13 @@ class SessionNode : public ::testing::Test, public SessionHost {
 
   void serve(std::size_t client) {
     while (std::optional<Ask> ask = session(client).advance()) {
+      if (ask->port == port_await_version) {
+        session(client).answer(encode_result({CallResultKind::NotSupported, {}}));
+        continue;
+      }
       ++calls;
       now += call_takes;
-      stamp_call(ask->value, 1s, clock_ms);
+      stamp_call(ask->value, 1s, clock_ms | (facts_.like_valkey ? stamp_valkey_bit : 0));
       const Bytes method = decode_call(ask->value).value().method;
       submitted += text_of(method);
       const Bytes result = leader_.apply(method);

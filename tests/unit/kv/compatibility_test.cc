@@ -1,0 +1,100 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The port under both values of `[resp] compatibility`, and what it has taken over from Valkey.
+#include <gmock/gmock.h>
+
+#include "tests/unit/kv/session_node.h"
+
+namespace parley::resp::compatibility_test {
+namespace {
+
+using ::testing::HasSubstr;
+
+class CompatibilityTest : public test::SessionNode {
+ protected:
+  CompatibilityTest() : SessionNode(valkey::cluster_version) {}
+};
+
+TEST_F(CompatibilityTest, TheSettingChoosesTheReply) {
+  const std::array<const char*, 3> rows[] = {
+      {"HELLO", "parley $7 version $5 7.0.0", "redis $7 version $5 8.0.0"},
+      {"ZADD z 1.1 a; ZSCORE z a", "$18 1.1000000000000001", "$3 1.1"},
+      {"ZADD z 1.1 a; BZPOPMIN z 0", "$18 1.1000000000000001", "$3 1.1"},
+      {"WATCH z; MULTI; ZINCRBY z 1.1 a; EXEC", "$18 1.1000000000000001", "$3 1.1"},
+      {"MULTI; MULTI; EXEC", "*0", "-EXECABORT"},
+      {"SET k a; BITCOUNT k 0", "-ERR syntax", ":3"},
+      {"SET k a; WATCH k; SWAPDB 1 2; MULTI; EXEC", "*-1", "*0"},
+      {"WATCH k; SWAPDB 0 1; MULTI; EXEC", "*-1", "*0"},
+      {"SET k a; WATCH k; SWAPDB 0 1; SWAPDB 0 1; MULTI; EXEC", "*-1", "*-1"},
+      {"SET k a; MOVE k 1; WATCH k; SWAPDB 0 1; SWAPDB 0 2; MULTI; EXEC", "*-1", "*-1"},
+      {"SET k a; MOVE k 1; WATCH k; SWAPDB 0 1; DEL k; MULTI; EXEC", "*-1", "*-1"},
+      {"XGROUP CREATE s g $ MKSTREAM; XREADGROUP GROUP g c STREAMS s >; XINFO CONSUMERS s g", "*0",
+       "idle :0 $8 inactive :-1"},
+      {"HSETEX h EX 9 FIELDS 1 f v; COPY h i; COPY h j; DEL i; HPERSIST h FIELDS 1 f; SWAPDB 0 1",
+       "avg_ttl=0 ", "db1:keys=2,expires=0,avg_ttl=0,keys_with_volatile_items=1"},
+      {"ACL SETUSER u on nopass; AUTH u x; GET k", "this user has no", "User u has no"}};
+  for (const std::size_t column : {1U, 2U}) {
+    for (const auto& row : rows) {
+      say(0, "RESET; FLUSHALL");
+      const std::string replies = say(0, row[0]);
+      EXPECT_THAT(replies + say(1, "INFO keyspace"), HasSubstr(row[column])) << row[0];
+    }
+    answer_like_valkey();
+  }
+}
+
+TEST_F(CompatibilityTest, NoFormOfACommandReachesAnotherDatabase) {
+  say(0, "ACL SETUSER u on nopass ~* +@all db=2,1");
+  EXPECT_THAT(say(0, "ACL LIST"), HasSubstr("resetchannels db=1,2 +@all"));
+  EXPECT_EQ(say(1, "AUTH u x; MULTI; SELECT 1; SET k 1; EXEC"),
+            "+OK +OK +QUEUED +QUEUED *2 +OK +OK");
+  for (const char* command : {"SELECT 0", "MOVE k 3", "COPY k j DB 0", "SWAPDB 1 0", "FLUSHALL",
+                              "SYNC", "PARLEY.DB 0 GET k", "PARLEY.BATCH 4 PARLEY.DB 3 GET k",
+                              "PARLEY.EXEC 1 k 3:0", "RESET; AUTH u x; DBSIZE", "WATCH k"})
+    EXPECT_THAT(say(1, command), HasSubstr("-NOPERM No permissions to access database")) << command;
+  for (const std::string rule : {"db=", "db=1,", "db=,1", "db=16", "db=-1", "db=x"})
+    EXPECT_THAT(say(0, "ACL SETUSER u " + rule), HasSubstr("-ERR")) << rule;
+  say(0, "ACL SETUSER u alldbs");
+  EXPECT_EQ(say(1, "SELECT 3; DBSIZE"), "+OK :0");
+}
+
+TEST_F(CompatibilityTest, FiltersSelectClients) {
+  answer_like_valkey();
+  say(1, "CLIENT SETNAME one; SELECT 3; CLIENT CAPA redirect");
+  say(2, "CLIENT SETINFO lib-name two; SUBSCRIBE c");
+  const std::pair<std::string, const char*> rows[] = {{"NAME one DB 3 CAPA r", ":1"},
+                                                      {"NAME one NOT-DB 3", ":0"},
+                                                      {"FLAGS P LIB-NAME two", ":1"},
+                                                      {"ID 1 ID 2", ":2"},
+                                                      {"NOT-ID 1 2", ":0"},
+                                                      {"IP 10.0.0.9", ":2"},
+                                                      {"TYPE replica TYPE normal", ":1"},
+                                                      {"MAXAGE 1", ":0"},
+                                                      {"NOT-IDLE 1", "-ERR syntax"},
+                                                      {"NOT-USER typo", "-ERR No such user"}};
+  for (const auto& [filters, reply] : rows)
+    EXPECT_THAT(say(0, "CLIENT KILL " + filters), HasSubstr(reply)) << filters;
+}
+
+TEST_F(CompatibilityTest, TheCommandLogKeepsLargeRequestsAndReplies) {
+  say(0, "CONFIG SET commandlog-request-larger-than 200 commandlog-reply-larger-than 200");
+  say(0, "SET k " + std::string(200, 'x'));
+  say(0, "GET k");
+  EXPECT_THAT(say(0, "COMMANDLOG GET 1 large-reply"), HasSubstr("*2 $3 GET $1 k"));
+  EXPECT_THAT(say(0, "COMMANDLOG GET 1 large-request"), HasSubstr(":204 *3 $3 SET"));
+}
+
+TEST_F(CompatibilityTest, WithAllPrimariesEachAvailableFollowerHasASlot) {
+  view.all_primaries = true;
+  EXPECT_THAT(say(0, "CLUSTER SLOTS"),
+              ::testing::MatchesRegex(".2 .3 :0 :0 .*10.0.0.1.* .3 :1 :16383 .*10.0.0.2.*"));
+}
+
+TEST(ValkeyNumberTest, ANumberHasTheDigitsAndTheExponentOfValkey) {
+  for (const char* text : {"0.1", "-0", "100000000000000000", "1e+19", "12345678901234567000",
+                           "0.000001", "1e-7", "-1.234e-4", "1.23451234567e+4", "5e-324", "-inf"})
+    EXPECT_EQ(valkey::number_text(std::strtod(text, nullptr)), text);
+}
+
+}  // namespace
+}  // namespace parley::resp::compatibility_test
