@@ -1,6 +1,6 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Checks that unmodified clients find a healthy node when the leader is killed or paused.
+"""Checks that unmodified clients find a healthy node when the leader is killed, cut off or paused.
 
 Each client increments a key of its own. It must continue while the leader is still away, and its
 results must keep rising.
@@ -17,6 +17,7 @@ import time
 from collections.abc import Iterator
 from pathlib import Path
 
+from partitions import PartitionableParley
 from servers import Parley, Servers, running, wait_until
 
 LIBRARIES = Path(__file__).resolve().parent / "libraries"
@@ -26,22 +27,39 @@ CLIENTS = [
     for library in ("redis-py", "ioredis", "node-redis")
     for mode in ("sentinel", "cluster")
 ] + ["node-redis-5-sentinel"]
+# `./dev redis failover` installs these. Debian has no Jedis, so it must be in CLASSPATH.
+FURTHER_CLIENTS = [
+    f"{library}-{mode}"
+    for library in ("go-redis", "phpredis", "jedis")
+    for mode in ("sentinel", "cluster")
+] + ["valkey-glide-cluster"]
+
+
+def program_of(name: str, build: Path) -> list[str]:
+    programs = {
+        "redis-py": [sys.executable, str(LIBRARIES / "failover_client.py")],
+        "go-redis": [str(build / "go_clients" / "failover_client")],
+        "phpredis": ["php", str(LIBRARIES / "failover_client.php")],
+        "jedis": ["java", str(LIBRARIES / "FailoverClient.java")],
+    }
+    return programs.get(name.rpartition("-")[0], ["node", str(LIBRARIES / "failover_client.cjs")])
 
 
 class Client:
-    def __init__(self, name: str, servers: Servers) -> None:
+    def __init__(self, name: str, servers: Servers, build: Path) -> None:
         self.name = name
         self.journal = servers.folder / f"{name}.out"
         self.errors = servers.folder / f"{name}.err"
-        program = [sys.executable, str(LIBRARIES / "failover_client.py")]
-        if not name.startswith("redis-py"):
-            program = ["node", str(LIBRARIES / "failover_client.cjs")]
         environment = dict(os.environ)
         if name.startswith("node-redis-5"):
             environment["NODE_PATH"] = environment["NODE_PATH"].split(":")[-1]
+        if name.startswith("valkey-glide"):
+            environment["NODE_PATH"] += f":{build.resolve()}/node_glide/node_modules"
+        if isinstance(servers, PartitionableParley):
+            environment["LEADER_IS_CUT_OFF"] = "1"
         with open(self.journal, "wb") as out, open(self.errors, "wb") as errors:
             self.process = subprocess.Popen(
-                [*program, name, *map(str, servers.ports)],
+                [*program_of(name, build), name, *map(str, servers.ports)],
                 stdout=out,
                 stderr=errors,
                 env=environment,
@@ -81,30 +99,56 @@ def paused(servers: Servers, index: int) -> Iterator[None]:
     servers.processes[index].send_signal(signal.SIGCONT)
 
 
-def main() -> int:
+def inject(fault: str, servers: Servers) -> contextlib.AbstractContextManager[None]:
+    leader = servers.leader()
+    if fault == "cut-off" and isinstance(servers, PartitionableParley):
+        return servers.cut_off(leader)
+    return servers.killed(leader) if fault == "kill" else paused(servers, leader)
+
+
+def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     add = parser.add_argument
-    add("names", nargs="*", default=CLIENTS, help="of: " + " ".join(CLIENTS))
+    known = CLIENTS + FURTHER_CLIENTS
+    add("names", nargs="*", help="of: " + " ".join(known))
+    add("--all", action="store_true", help="without names, also run the Go, PHP and Java clients")
+    add("--all-primaries", action="store_true", help="set [resp] all_primaries")
     add("--build", type=Path, default=Path("build"), help="the folder with bin/ and plugins/")
-    add("--faults", nargs="+", choices=["kill", "pause"], default=["kill", "pause"])
+    add("--faults", nargs="+", choices=["kill", "cut-off", "pause"], default=["kill", "pause"])
     add("--patience", type=float, default=120, help="seconds in which a client must continue")
     options = parser.parse_args()
-    if unknown := set(options.names) - set(CLIENTS):
-        parser.error(f"expected one of {' '.join(CLIENTS)}; found '{min(unknown)}'")
+    if unknown := set(options.names) - set(known):
+        parser.error(f"expected one of {' '.join(known)}; found '{min(unknown)}'")
+    if not options.names:
+        has_jedis = "jedis" in os.environ.get("CLASSPATH", "")
+        wanted = known if options.all else CLIENTS
+        options.names = [name for name in wanted if has_jedis or not name.startswith("jedis")]
+        if options.names != wanted:
+            print("Jedis is not run, because CLASSPATH does not name it")
+    return options
+
+
+def main() -> int:
+    options = parse_options()
     folders = [options.build.resolve() / name / "node_modules" for name in NODE_FOLDERS]
     search = os.environ.setdefault("NODE_PATH", ":".join(map(str, folders)))
     has_modules = all(Path(folder).exists() for folder in search.split(":"))
     if not has_modules or importlib.util.find_spec("redis") is None:
         print("SKIPPED: the clients are not installed; ./dev test e2e installs them")
         return 3
-    with running(Parley(options.build)) as servers, contextlib.ExitStack() as stack:
+    nodes = (PartitionableParley if "cut-off" in options.faults else Parley)(options.build)
+    if options.all:
+        nodes.like_valkey()
+    if options.all_primaries:
+        nodes.with_resp("all_primaries = true")
+    with running(nodes) as servers, contextlib.ExitStack() as stack:
         clients = [
-            stack.enter_context(contextlib.closing(Client(name, servers))) for name in options.names
+            stack.enter_context(contextlib.closing(Client(name, servers, options.build)))
+            for name in options.names
         ]
         await_progress(clients, "start", options.patience)
         for fault in options.faults:
-            leader = servers.leader()
-            with servers.killed(leader) if fault == "kill" else paused(servers, leader):
+            with inject(fault, servers):
                 await_progress(clients, fault, options.patience)
         for client in clients:
             results = client.results()

@@ -35,11 +35,6 @@ DROP_UNLOADABLE = FOR_EACH_KEY.format(
     """local restored = redis.pcall('RESTORE', 'copy', 0, redis.call('DUMP', key))
     redis.call('DEL', restored.err and key or 'copy')"""
 )
-# Valkey refuses the encoding that Redis has for the deadlines of fields.
-PERSIST_FIELDS = FOR_EACH_KEY.format(
-    """for _, field in ipairs(redis.pcall('HKEYS', key)) do
-    redis.call('HPERSIST', key, 'FIELDS', 1, field) end"""
-)
 
 
 def pipeline(port: int, commands: list[list[str]]) -> list[Reply]:
@@ -75,15 +70,14 @@ def program_of(build: Path, product: str) -> Path:
 
 class Server(Redis):
     def __init__(self, program: Path, options: list[str]) -> None:
-        super().__init__()
-        self.program = program
+        super().__init__(program=str(program))
         self.port = self.ports[0]
         self.bus_port = self.reserve_port()
         self.options = ["--repl-diskless-sync-delay", "0", "--repl-backlog-size", "16kb", *options]
 
     def command(self, index: int) -> list[str]:
         bus = ["--cluster-port", str(self.bus_port)]
-        return [str(self.program), *super().command(index)[1:], *bus, *self.options]
+        return [*super().command(index), *bus, *self.options]
 
     def is_ready(self, index: int) -> bool:
         return ask(self.port, "PING") == "PONG"
@@ -130,7 +124,8 @@ class Trial(contextlib.ExitStack):
 
     def expect_export(self, product: str, expected: dict[str, object]) -> None:
         folder = self.cluster.folder
-        command = self.objects("export", str(folder / "dump.rdb"), "--format", "rdb-narrow")
+        form = "rdb-valkey" if product == "valkey" else "rdb-narrow"
+        command = self.objects("export", str(folder / "dump.rdb"), "--format", form)
         subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
         found = content(self.server("--dir", str(folder), product=product).port)
         expect([key for key in found | expected if found.get(key) != expected.get(key)], [])
@@ -169,8 +164,6 @@ def follow_generated_writes(trial: Trial, seed: int) -> None:
     trial.finish()
     expected = content(source.port)
     trial.expect_export("redis", expected)
-    persist = ["EVAL", PERSIST_FIELDS, "0"]
-    wait_until("no field expires", lambda: pipeline(trial.port, [persist]) == [None])
     trial.expect_export("valkey", expected)
 
 
@@ -197,6 +190,32 @@ def a_stale_replica_is_never_equal(trial: Trial) -> None:
     trial.finish(69, "link to its primary is down")
 
 
+def a_source_shuts_down_without_waiting(trial: Trial) -> None:
+    source = trial.server("--shutdown-timeout", "3600")
+    trial.follow(source)
+    expect(ask(source.port, "SET last 1"), "OK")
+    ask(source.port, "SHUTDOWN")
+    source.processes[0].wait(60)
+    wait_until("the last write is copied", lambda: ask(trial.port, "GET last") == "1")
+
+
+def valkey_loads_payloads_and_downloads(trial: Trial) -> None:
+    writes = [["XADD", "s", "*", "f", "x" * size, "g", "y"] for size in (16_378, 2_097_146)]
+    writes += [line.split() for line in ("HSET h a 1 b 2", "HEXPIRE h 9999 FIELDS 1 a")]
+    pipeline(trial.port, [["FLUSHALL"], *writes])
+    folder = trial.cluster.folder
+    cli = ["redis-cli", "-p", str(trial.port)]
+    subprocess.run([*cli, "--rdb", folder / "dump.rdb"], check=True, capture_output=True)
+    loaded, restored = trial.server("--dir", str(folder)), trial.server()
+    for key in ("s", "h"):
+        payload = subprocess.check_output([*cli, "DUMP", key])[:-1]
+        restore = ["redis-cli", "-p", str(restored.port), "-x", "RESTORE", key, "0"]
+        expect(subprocess.check_output(restore, input=payload), b"OK\n")
+    for server in (loaded, restored):
+        for read in ("XRANGE s - +", "XREVRANGE s + -", "HPEXPIRETIME h FIELDS 2 a b"):
+            expect(ask(server.port, read) == ask(trial.port, read), True)
+
+
 def shards_and_users_are_copied(trial: Trial) -> None:
     one, other = shards = [trial.server("--cluster-enabled", "yes") for _ in range(2)]
     ask(one.port, "CLUSTER ADDSLOTSRANGE 0 8191")
@@ -218,6 +237,8 @@ def shards_and_users_are_copied(trial: Trial) -> None:
 CHECKS = [
     a_source_that_lost_writes_does_not_overwrite_the_copy,
     a_stale_replica_is_never_equal,
+    a_source_shuts_down_without_waiting,
+    valkey_loads_payloads_and_downloads,
     shards_and_users_are_copied,
 ]
 
@@ -231,7 +252,7 @@ def main() -> int:
     if not all(program_of(options.build, product).exists() for product in PRODUCTS):
         print("SKIPPED: Redis 8 or Valkey 9 is missing; ./dev test installs them with micromamba")
         return 3
-    cluster = Parley(options.build)
+    cluster = Parley(options.build).like_valkey()
     with running(cluster):
         for check in CHECKS if options.first_seed == 0 else []:
             print(check.__name__.replace("_", " "), flush=True)

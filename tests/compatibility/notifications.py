@@ -113,11 +113,11 @@ def clients_of_other_nodes_are_controlled(servers: Servers) -> None:
     expect([client.read(), ask(one, "GET paused")], ["PONG", None])
     expect([ask(leader, "CLIENT UNPAUSE"), client.read()], ["OK", "OK"])
     expect(ask(leader, "ACL SETUSER leaver on >secret"), "OK")
-    for request, reply in (("{}", "3"), ("MULTI\r\n{}\r\nEXEC", "OK")):
+    for request, replies in (("{}", ["3"]), ("MULTI\r\n{}\r\nEXEC", ["OK", "QUEUED", ["3"]])):
         clients = [Client(port, "AUTH leaver secret") for port in servers.ports]
         expect([each.read() for each in clients], ["OK"] * 3)
         administrator = Client(one, request.format("CLIENT KILL USER leaver"))
-        expect(administrator.read(), reply)
+        expect([administrator.read() for _ in replies], replies)
         expect([each.read_to_end() for each in clients], [0] * 3)
 
 
@@ -226,6 +226,30 @@ def a_node_without_a_quorum_releases_its_clients(servers: Servers) -> None:
     expect("s_down" in str(as_map(ask(port, "SENTINEL MASTER kv"))["flags"]), True)
     expect(str(ask(port, "CLUSTER SLOTS")).split()[0], "-CLUSTERDOWN")
     expect("role:master" in str(ask(port, "INFO")), False)
+    expect(ask(port, "CLIENT UNPAUSE"), "OK")
+
+
+def the_compatibility_changes_node_by_node(build: Path) -> None:
+    """Replicas and their logs must agree, whatever their own setting is."""
+    with running(Parley(build).like_valkey()) as servers:
+        assert isinstance(servers, Parley)
+        older, newer, _ = servers.ports
+
+        def write(port: int) -> None:
+            ask(port, "EVAL \"redis.call('RPUSH', 'numbers', 0.1)\" 0")
+            ask(port, f"XREADGROUP GROUP g {port} STREAMS s >")
+
+        expect(ask(newer, "XGROUP CREATE s g $ MKSTREAM"), "OK")
+        write(newer)
+        with servers.killed(0):
+            expect("not confirmed by r0;" in str(ask(newer, "CLIENT UNPAUSE")), True)
+            text = servers.deployment.read_text()
+            servers.deployment.write_text(text.replace("valkey-9", "redis-7"))
+        write(older)
+        for port, name in ((older, "parley"), (newer, "redis")):
+            expect(as_map(ask(port, "HELLO"))["server"], name)
+            expect(ask(port, "LRANGE numbers 0 -1"), ["0.1", "0.10000000000000001"])
+            expect("'consumers', '1'" in str(ask(port, "XINFO GROUPS s")), True)
 
 
 CHECKS = [
@@ -244,7 +268,9 @@ CHECKS = [
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build", type=Path, default=Path("build"), help="has bin/ and plugins/")
-    with running(Parley(parser.parse_args().build)) as servers:
+    build = parser.parse_args().build
+    the_compatibility_changes_node_by_node(build)
+    with running(Parley(build)) as servers:
         for check in CHECKS:
             check(servers)
             print("passed:", check.__name__.replace("_", " "), flush=True)

@@ -126,12 +126,13 @@ class Servers:
 class Redis(Servers):
     """One redis-server that stores nothing."""
 
-    def __init__(self, count: int = 1) -> None:
+    def __init__(self, count: int = 1, program: str = "redis-server") -> None:
         super().__init__(count)
+        self.program = program
 
     def command(self, index: int) -> list[str]:
         address = ["--bind", HOST, "--port", str(self.ports[index]), "--dir", str(self.folder)]
-        return ["redis-server", *address, "--save", "", "--enable-debug-command", "local"]
+        return [self.program, *address, "--save", "", "--enable-debug-command", "local"]
 
     def leader(self) -> int:
         return 0
@@ -201,10 +202,16 @@ store = "journal"
         if keys.returncode != 0:
             raise RuntimeError(keys.stderr.decode())
 
-    def closing_on_outage(self) -> "Parley":
+    def with_resp(self, setting: str) -> "Parley":
         text = self.deployment.read_text()
-        self.deployment.write_text(text.replace("resp = { ", 'resp = { on_outage = "close", '))
+        self.deployment.write_text(text.replace("resp = { ", f"resp = {{ {setting}, "))
         return self
+
+    def closing_on_outage(self) -> "Parley":
+        return self.with_resp('on_outage = "close"')
+
+    def like_valkey(self) -> "Parley":
+        return self.with_resp('compatibility = "valkey-9"')
 
     def use_backend(self, backend: str) -> None:
         """The backends other than multi_paxos get a configuration master."""

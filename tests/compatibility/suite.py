@@ -1,8 +1,8 @@
 #!/usr/bin/python3
 # SPDX-License-Identifier: Apache-2.0
-"""Runs files of Redis's own test suite against redis-server and against three Parley nodes.
+"""Runs files of the test suite of Redis or Valkey against that server and three Parley nodes.
 
-Prints, per file, how many of the tests that redis-server passes Parley passes too.
+Prints, per file, how many of the tests that the server passes Parley passes too.
 docs/testing/redis-compatibility.md describes the method.
 """
 
@@ -58,7 +58,15 @@ proc test {args} {
     uplevel 1 [list suite_test {*}$args]
     if {$::num_failed == $failed} return
     for {set id $first} {$id <= $::redis::id} {incr id} {catch {close $::redis::fd($id)}}
-    catch {[srv client] channel; reconnect}
+    catch {
+        [srv client] channel
+        # Valkey's reconnect fails if the old connection is closed already.
+        if {[catch reconnect]} {
+            lset ::servers end [dict remove [lindex $::servers end] client]
+            reconnect
+        }
+        suite_r client unpause
+    }
 }
 rename r suite_r
 proc r {args} {
@@ -91,13 +99,14 @@ def unescaped(word: str) -> str:
 def packets(connection: socket.socket) -> Iterator[tuple[str, str]]:
     """Yields the status and the text of each report of the suite's process."""
     stream = connection.makefile("rb")
-    while size := stream.readline().strip():
+    while size := stream.readline():
+        line_end = size.lstrip(b"0123456789")
         payload = ""
         received = b""
-        # The size counts a line end as one character, but Tcl sends two.
+        # The size counts a line end as one character, but Redis's suite sends two.
         while len(payload) < int(size) and (more := stream.read(int(size) - len(payload))):
             received += more
-            payload = received.replace(b"\r\n", b"\n").decode("latin-1")
+            payload = received.replace(line_end, b"\n").decode("latin-1")
         status, _, rest = payload.partition(" ")
         text = rest.rpartition(" ")[0]
         yield status, text[1:-1] if text.startswith("{") else unescaped(text)
@@ -133,6 +142,7 @@ def run_once(options: argparse.Namespace, unit: str, port: int, flags: list[str]
     orders = [f"run {unit}"]
     if not options.stock:
         code = f"set ::reply_timeout_ms {options.timeout * 1000}\n{ISOLATION}"
+        code = code.replace("redis", options.server)
         orders.insert(0, "run_code " + tcl_word(f"isolation isolation {tcl_word(code)}"))
     with socket.create_server((HOST, 0)) as listener:
         listener.settimeout(60)
@@ -153,6 +163,10 @@ def suite_files(source: Path) -> dict[str, str]:
     """The paths of all files of the suite, by name. Many have no test for an external server."""
     script = (source / "tests/test_helper.tcl").read_text()
     units = script.partition("set ::all_tests {")[2].partition("}")[0].split()
+    if not units:  # Valkey runs all files of these folders.
+        for folder in ("integration", "unit", "unit/type"):
+            files = sorted((source / "tests" / folder).glob("*.tcl"))
+            units += [f"{folder}/{file.stem}" for file in files]
     return {Path(unit).name: unit for unit in units if unit not in EMPTY_FILES}
 
 
@@ -174,11 +188,12 @@ def run_file(options: argparse.Namespace, name: str, make: Callable[[], Servers]
 
 
 def passed_by_redis(options: argparse.Namespace, name: str) -> list[str]:
-    version = subprocess.check_output(["redis-server", "--version"], text=True)
+    program = str(options.source / "src" / f"{options.server}-server")
+    version = subprocess.check_output([program, "--version"], text=True)
     inputs = (version, ISOLATION, options.options, options.stock, options.only)
     cached = options.cache / f"{name}-{hashlib.sha256(repr(inputs).encode()).hexdigest()[:16]}.json"
     if not cached.exists():
-        tests = run_file(options, name, Redis).tests
+        tests = run_file(options, name, lambda: Redis(program=program)).tests
         options.cache.mkdir(parents=True, exist_ok=True)
         cached.write_text(json.dumps([test for test in tests if tests[test] == PASSED]))
     return list(json.loads(cached.read_text()))
@@ -188,9 +203,10 @@ def parse_options() -> argparse.Namespace:
     parser = argparse.ArgumentParser(description=__doc__)
     add = parser.add_argument
     add("files", nargs="*", help="such as: list pubsub (default: all)")
-    add("--source", type=Path, required=True, help="the source tree of Redis 7.0")
+    add("--source", type=Path, required=True, help="the source tree, with the programs in src/")
+    add("--server", choices=["redis", "valkey"], default="redis", help="whose suite it is")
     add("--build", type=Path, default=Path("build"), help="the folder with bin/ and plugins/")
-    add("--cache", type=Path, default=Path("build/redis_suite"), help="for redis-server's results")
+    add("--cache", type=Path, default=Path("build/redis_suite"), help="for the server's results")
     add("--options", default=PORTABLE, help="the options of the suite (default: %(default)s)")
     add("--stock", action="store_true", help="do not isolate the tests from earlier failures")
     add("--follower", action="store_true", help="connect to a follower instead of the leader")
@@ -207,15 +223,20 @@ def parse_options() -> argparse.Namespace:
     return options
 
 
+def parley_for(options: argparse.Namespace) -> Parley:
+    nodes = Parley(options.build)
+    return nodes.like_valkey() if options.server == "valkey" else nodes
+
+
 def compare_file(options: argparse.Namespace, name: str) -> tuple[int, int, str]:
-    """Returns how many tests redis-server passes, how many of them Parley passes, and a report."""
+    """Returns how many tests the server passes, how many of them Parley passes, and a report."""
     expected = passed_by_redis(options, name)
     if options.options == PORTABLE:
         expected = [test for test in expected if not EVICTION.search(test)]
     if not expected:
         return 0, 0, ""
     start = time.monotonic()
-    outcome = run_file(options, name, lambda: Parley(options.build))
+    outcome = run_file(options, name, lambda: parley_for(options))
     failed = [test for test in expected if outcome.tests.get(test) != PASSED]
     passed = len(expected) - len(failed)
     lines = [f"{name:<18}{len(expected):>12}{passed:>8}{time.monotonic() - start:>9.0f}"]
@@ -232,7 +253,7 @@ def compare_file(options: argparse.Namespace, name: str) -> tuple[int, int, str]
 def main() -> int:
     options = parse_options()
     print("options of the suite: --durable", options.options)
-    print(f"{'file':<18}{'redis-server':>12}{'Parley':>8}{'seconds':>9}", flush=True)
+    print(f"{'file':<18}{options.server:>12}{'Parley':>8}{'seconds':>9}", flush=True)
     expected_total = passed_total = 0
     with multiprocessing.Pool(options.jobs) as pool:
         compare = functools.partial(compare_file, options)

@@ -6,7 +6,6 @@
 # Debian's Python packages are installed for this interpreter, which need not be first in PATH.
 readonly python=/usr/bin/python3
 readonly node_applications=(ioredis@5.9.3 bullmq@6.9.0 redlock@4.2.0 rate-limiter-flexible@11.7.1)
-readonly redis_source=build/redis_suite/source
 
 # The libraries that the test suite runs.
 ensure_test_applications() {
@@ -22,32 +21,49 @@ ensure_huey() {
   micromamba create -y -q -p "$PWD/build/huey" -c conda-forge --no-deps huey=2.6.0
 }
 
-# Unpacks Debian's source package of Redis. apt gets a list of sources and a state of its own, so
-# that the system's configuration stays as it is.
-ensure_redis_source() {
-  [[ ! -f $redis_source/tests/test_helper.tcl ]] || return 0
-  local folder=$PWD/build/redis_suite/apt
+# ensure_debian_source RELEASE PACKAGE VERSION_PREFIX FOLDER: unpacks a source package. apt gets a
+# list of sources and a state of its own, so that the system's configuration stays as it is.
+ensure_debian_source() {
+  local release=$1 package=$2 version=$3 target=$4
+  [[ ! -d $target ]] || return 0
+  local folder=$PWD/build/debian_source
   local apt=(apt-get -q -o "Dir::Etc::SourceList=$folder/sources.list" -o Dir::Etc::SourceParts=-
     -o "Dir::State::Lists=$folder/lists" -o "Dir::Cache=$folder/cache")
-  say "downloading the source of Redis to $redis_source"
-  rm -rf "$folder" "$redis_source"
-  mkdir -p "$folder/lists/partial" "$folder/cache" "$redis_source"
-  # shellcheck disable=SC2016 # apt expands these fields.
-  apt-get indextargets --format 'deb-src $(REPO_URI) $(RELEASE) main' 'Identifier: Packages' \
-    'Origin: Debian' 'Component: main' | sort -u >"$folder/sources.list"
-  [[ -s $folder/sources.list ]] || fail "apt knows no Debian repository; run 'apt-get update'"
-  (cd "$folder" && "${apt[@]}" update && "${apt[@]}" source --download-only redis)
-  compgen -G "$folder/redis_7.0.*.orig.tar.gz" >/dev/null ||
-    fail "redis suite needs the source of Redis 7.0, which Debian 12 offers"
-  tar -x -f "$folder"/redis_7.0.*.orig.tar.gz -C "$redis_source" --strip-components 1
+  say "downloading the source of $package to $target"
   rm -rf "$folder"
+  mkdir -p "$folder/lists/partial" "$folder/cache" "$folder/source" "$(dirname "$target")"
+  apt-get indextargets --format "deb-src \$(REPO_URI) $release main" 'Identifier: Packages' \
+    'Label: Debian' 'Component: main' | sort -u >"$folder/sources.list"
+  [[ -s $folder/sources.list ]] || fail "apt knows no Debian repository; run 'apt-get update'"
+  (cd "$folder" && "${apt[@]}" update && "${apt[@]}" source --download-only "$package")
+  compgen -G "$folder/${package}_$version*.orig.tar.?z" >/dev/null ||
+    fail "expected $package $version in Debian $release, found another version"
+  tar -x -f "$folder"/*.orig.tar.?z -C "$folder/source" --strip-components 1
+  mv "$folder/source" "$target"
+  rm -rf "$folder"
+}
+
+# Debian 12 has no go-redis, and its Go is too old for it.
+ensure_failover_clients() {
+  local root=$PWD/build/go_clients
+  ensure_test_applications
+  ensure_node_packages node_glide @valkey/valkey-glide@2.5.3
+  ensure_packages php-cli php-redis golang-github-cespare-xxhash-dev
+  if [[ ! -d $root/toolchain ]] && command -v micromamba >/dev/null; then
+    micromamba create -y -q -p "$root/toolchain" -c conda-forge go-nocgo
+  fi
+  ensure_debian_source sid golang-github-redis-go-redis 9. "$root/src/github.com/redis/go-redis/v9"
+  ensure_debian_source sid golang-github-dgryski-go-rendezvous 0. \
+    "$root/src/github.com/dgryski/go-rendezvous"
+  PATH=$root/toolchain/bin:$PATH CGO_ENABLED=0 GO111MODULE=off GOPATH=$root:/usr/share/gocode \
+    go build -o "$root/failover_client" tests/compatibility/libraries/failover_client.go
 }
 
 verb_redis() {
   local name=${1:-} options=()
-  [[ $name =~ ^(suite|applications|outages|migration|follows|commands)$ ]] ||
-    fail "redis: expected suite, applications, outages, migration, follows or commands; \
-found '$name'"
+  [[ $name =~ ^(suite|valkey-suite|applications|failover|outages|migration|follows|commands)$ ]] ||
+    fail "redis: expected suite, valkey-suite, applications, failover, outages, migration, \
+follows or commands; found '$name'"
   shift
   verb_setup
   ensure_redis_server
@@ -55,9 +71,21 @@ found '$name'"
   case $name in
     suite)
       ensure_packages tcl
-      ensure_redis_source
-      ln -sf "$(command -v redis-cli)" "$redis_source/src/redis-cli" # The suite tests it too.
-      options=(--source "$redis_source")
+      ensure_debian_source bookworm redis 7.0. build/redis_suite/source
+      ln -sf "$(command -v redis-cli)" "$(command -v redis-server)" build/redis_suite/source/src
+      options=(--source build/redis_suite/source)
+      ;;
+    valkey-suite)
+      ensure_packages tcl
+      ensure_current_servers
+      [[ -d build/current_servers/valkey ]] || fail "redis valkey-suite needs micromamba"
+      ensure_debian_source sid valkey 9. build/valkey_suite/source
+      ln -sf "$PWD"/build/current_servers/valkey/bin/valkey-* build/valkey_suite/source/src
+      name=suite options=(--server valkey --source build/valkey_suite/source)
+      ;;
+    failover)
+      ensure_failover_clients
+      options=(--faults kill cut-off --all)
       ;;
     migration | follows) ensure_current_servers ;;
     applications | outages)

@@ -20,6 +20,15 @@ console.log = report;
 
 /** @returns {Promise<{incr: (key: string) => Promise<unknown>}>} */
 async function connect() {
+  if (name === 'valkey-glide-cluster') {
+    // Only `./dev redis failover` installs it, so the type checker must not look for it.
+    const glide = '@valkey/valkey-glide';
+    const { GlideClusterClient, Logger } = require(glide);
+    Logger.init('off');
+    return GlideClusterClient.createClient({
+      addresses: nodes, requestTimeout: 7 * timeoutMs, periodicChecks: { duration_in_sec: 1 },
+    });
+  }
   if (name === 'ioredis-sentinel') {
     return new Redis({
       name: 'kv', sentinels: nodes, failoverDetector: true, sentinelCommandTimeout: timeoutMs,
@@ -48,11 +57,17 @@ async function connect() {
 }
 
 async function main() {
-  const client = await connect();
+  let client = await connect();
+  let answeredAt = Date.now();
   for (;;) {
+    // This client never leaves a leader that is cut off but still accepts connections.
+    const mayStay = name === 'node-redis-cluster' && 'LEADER_IS_CUT_OFF' in process.env;
+    if (mayStay && Date.now() - answeredAt > 10 * timeoutMs) client = await connect();
     const late = sleep(2 * timeoutMs).then(() => Promise.reject(new Error('no reply')));
-    await Promise.race([client.incr(name), late]).then(
-      (value) => process.stdout.write(`${value}\n`), report);
+    await Promise.race([client.incr(name), late]).then((value) => {
+      answeredAt = Date.now();
+      process.stdout.write(`${value}\n`);
+    }, report);
     await sleep(20);
   }
 }
