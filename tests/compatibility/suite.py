@@ -224,7 +224,8 @@ def parse_options() -> argparse.Namespace:
 
 
 def parley_for(options: argparse.Namespace) -> Parley:
-    nodes = Parley(options.build)
+    # Some scripts compute for a second, which takes far longer on a busy machine.
+    nodes = Parley(options.build).with_resp(f'request_timeout = "{options.timeout}s"')
     return nodes.like_valkey() if options.server == "valkey" else nodes
 
 
