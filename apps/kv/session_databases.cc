@@ -23,7 +23,9 @@ std::optional<int> database_number(std::string_view word) {
 
 bool may_name_databases(std::string_view rules) {
   const std::string lower = lower_case(rules);
-  return lower.find("dbs") != std::string::npos || lower.find("db=") != std::string::npos;
+  return std::ranges::any_of(std::array{"alldbs", "resetdbs", "db="}, [&](const char* rule) {
+    return lower.find(rule) != std::string::npos;
+  });
 }
 
 }  // namespace

@@ -23,7 +23,7 @@ namespace {
 
 constexpr std::chrono::seconds version_patience{10};
 constexpr std::chrono::milliseconds version_pause{50};
-/// An object at this cluster version can hold every export.
+/// An object at this cluster version can hold every data type.
 constexpr std::uint32_t version_of_exports = cluster_version_large_values;
 
 /// The cluster version that the object gets to, as far as it matters for exports.
@@ -182,12 +182,12 @@ int import_state(Served& served, const Imported& from, bool replace) {
   const Interruption interruption;
   Result<HttpAnswer> done = upload_state(served.client(), *from.state);
   if (!done) return fail(done.error());
-  if (done->status == 400 && reached < version_of_exports) {
+  if (done->status == 400 && has_versions && reached < cluster_version_supported) {
     done->body += fmt::format(
         ", or the data needs cluster version {}, and the object is at version {}; nothing was "
         "changed. The object of [resp] reaches that version once every member has run with this "
         "release",
-        version_of_exports, reached);
+        reached < version_of_exports ? version_of_exports : cluster_version_supported, reached);
   }
   const std::string reason = reason_of(*done);
   const bool is_in_doubt =

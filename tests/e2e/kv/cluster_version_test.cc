@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Cluster version 5 on real processes: how it is reached, large values, and reads at followers.
+// The cluster version on real processes: how it rises, large values, and reads at followers.
 #include "tests/e2e/kv/kv_cluster.h"
 
 namespace parley::e2e {

@@ -77,7 +77,7 @@ TEST_F(KvValkeyTest, Version5RefusesTheNewDataAndTheirFormatStays) {
   EXPECT_FALSE(version_5_imports_it());
   say("parley.acl setuser u db=1");
   std::string recorded;
-  std::ifstream{source_root() + "/tests/fixtures/format_13/kv_valkey_snapshot.hex"} >> recorded;
+  std::ifstream{source_root() + "/tests/fixtures/format_15/kv_valkey_snapshot.hex"} >> recorded;
   EXPECT_EQ(to_hex(snapshot_of(leader)), recorded);
   ASSERT_TRUE(follower.restore(snapshot_of(leader)));
   EXPECT_MENTIONS(say("xinfo consumers s g"), "\"inactive\" => (integer) -1");
