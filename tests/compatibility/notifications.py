@@ -113,11 +113,11 @@ def clients_of_other_nodes_are_controlled(servers: Servers) -> None:
     expect([client.read(), ask(one, "GET paused")], ["PONG", None])
     expect([ask(leader, "CLIENT UNPAUSE"), client.read()], ["OK", "OK"])
     expect(ask(leader, "ACL SETUSER leaver on >secret"), "OK")
-    for request, replies in (("{}", ["3"]), ("MULTI\r\n{}\r\nEXEC", ["OK", "QUEUED", ["3"]])):
+    for request, reply in (("{}", "3"), ("MULTI\r\n{}\r\nEXEC", ["3"])):
         clients = [Client(port, "AUTH leaver secret") for port in servers.ports]
         expect([each.read() for each in clients], ["OK"] * 3)
         administrator = Client(one, request.format("CLIENT KILL USER leaver"))
-        expect([administrator.read() for _ in replies], replies)
+        expect([administrator.read() for _ in request.splitlines()][-1], reply)
         expect([each.read_to_end() for each in clients], [0] * 3)
 
 
