@@ -38,6 +38,17 @@ PrincipalSet bystanders_of(const Tables& tables, const InstanceRoute& route) {
   return bystanders - route.membership->members;
 }
 
+/// Whether a disk that the node has lost may have held the object, so that it must not found it.
+bool may_have_held(const Deployment& deployment, InstanceId object, const HistoryExchange& node,
+                   std::span<const HistoryCheck::ObjectView> hosted) {
+  const InstanceId source = deployment.object(object)->predecessor;
+  const bool has_rejoined =
+      std::ranges::any_of(hosted, [&](const auto& each) { return node.serves(each.route->id); });
+  return node.has_lost(source) ||
+         (!has_rejoined && (source == InstanceId{} || node.find(source) != nullptr ||
+                            std::ranges::count(deployment.founded, object) > 0));
+}
+
 }  // namespace
 
 std::unique_ptr<HistoryCheck> make_history_exchange(const Tables& tables, PrincipalId self,
@@ -253,8 +264,11 @@ std::map<InstanceId, PrincipalId> HistoryExchange::advance(std::span<const Objec
   std::map<InstanceId, PrincipalId> witnesses;
   PrincipalSet awaited;
   find_foreign_peers();
-  for (const ObjectView& view : objects) {
+  for (ObjectView view : objects) {
     const InstanceId instance = view.route->id;
+    if (!has_earlier_rules_ && lost_ && cannot_recover(instance) &&
+        may_have_held(tables_->deployment, instance, *this, objects))
+      view.has_lost_data = true;
     ObjectHistory& history = objects_.at(instance);
     Surroundings peers = surroundings(*view.route, confirming, settled);
     if (!may_take_part(*view.route, peers)) peers.settled = false;

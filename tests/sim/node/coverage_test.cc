@@ -30,8 +30,8 @@ constexpr auto rare_notes = std::to_array<std::string_view>({
     "node_join_waits_for_revision",  // A peer must fail between its hint and its revision.
 });
 
-Plan node_plan() {
-  const std::string file = source_root() + "/tests/sim/node/plan.toml";
+Plan node_plan(const std::string& name = "plan") {
+  const std::string file = source_root() + "/tests/sim/node/" + name + ".toml";
   std::ifstream in{file};
   return read_plan({file, {std::istreambuf_iterator<char>{in}, {}}}).plan.value();
 }
@@ -103,6 +103,15 @@ TEST(NodeCoverageTest, AllWorkloadsTogetherPassAndReachEveryMark) {
         "healthy_is_true", "one_state_per_position", "copy_kept"}) {
     const auto tally = std::ranges::find(report.checks, check, &CheckTally::name);
     EXPECT_TRUE(tally != report.checks.end() && tally->evaluations > 0) << check;
+  }
+}
+
+// In these seeds, they founded an empty history with a member that had missed the first one.
+TEST(NodeCoverageTest, MembersThatCannotRecoverFoundNothingAfterALoss) {
+  const SimulatedDeployment lab = changing_cluster({"apply/program", "apply/program"});
+  for (const std::uint64_t seed : {78U, 40'026U, 40'231U, 40'338U, 40'378U, 40'379U}) {
+    const RunReport run = lab.simulator->run(node_plan("losses"), seed);
+    EXPECT_FALSE(run.violation) << seed << ": " << run.violation->message;
   }
 }
 
