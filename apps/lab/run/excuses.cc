@@ -79,6 +79,10 @@ std::optional<Excuse> find_excuse(const RunContext& run) {
       excuse = {"a diverged state spread before it was found, and no majority agrees", false};
     if (cannot_spare_diverged_replica(run, object))
       excuse = {"a replica diverged, and the others were no intact majority", false};
+    // A replica whose short rollback nobody could notice votes again, but is faulty.
+    if (run.current->deployment.object(object.id)->is_byzantine() &&
+        (object.membership->members & run.storage.ever_damaged()).size() > faulty_max(members))
+      excuse = {"more disks were damaged than the members tolerate", false};
     for (const auto& [node, loss] : run.storage.losses()) {
       if (!object.hosts.contains(node)) continue;
       // Every peer could have told it, so another member's trouble is no excuse.
