@@ -46,9 +46,11 @@ Status check_shortfall(const RestoredState& restored, bool accepts_loss) {
                    "restore it, or name a time with `--to`"};
 }
 
-/// Prints the warnings. `cluster` gets the label of the chosen one.
+/// Prints the warnings. `cluster` gets the label of the chosen one, which `is_guessed` if the
+/// cluster's own backup begins later.
 Result<RestoredState> replay_backup(const BackupRequest& request, Served& served,
-                                    std::optional<std::uint64_t> time_ms, std::string& cluster) {
+                                    std::optional<std::uint64_t> time_ms, std::string& cluster,
+                                    bool& is_guessed) {
   const Result<BackupSelection> selection = BackupSelection::open(request, served.deployment());
   if (!selection) return selection.error();
   const Result<std::shared_ptr<const Tables>> tables = served.tables();
@@ -62,13 +64,7 @@ Result<RestoredState> replay_backup(const BackupRequest& request, Served& served
   const Result<std::size_t> chosen = cluster_to_restore(clusters, selection->question(), time_ms);
   if (!chosen) return in_folder(chosen.error());
   cluster = clusters[*chosen].label();
-  // That may be the backup of a drill, so it replaces this cluster's data only by name.
-  if (request.replace && *chosen != *cluster_to_report(clusters, selection->question())) {
-    return in_folder(
-        {ErrorCode::Configuration,
-         "only the backup of another cluster has that time; choose it with `--cluster ID`:"},
-        describe_clusters(clusters));
-  }
+  is_guessed = *chosen != *cluster_to_report(clusters, selection->question());
   std::vector<BackupSeries> all = selection->series_of(clusters[*chosen]);
   Result<RestoredState> restored = with_progress("replaying the backup", [&] {
     return replay_for(**tables, served.object()).restore(all, time_ms);
@@ -117,7 +113,8 @@ int restore_backup(const BackupRequest& request) {
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   Served& served = *std::get<std::unique_ptr<Served>>(opening);
   std::string cluster;
-  Result<RestoredState> restored = replay_backup(request, served, time_ms, cluster);
+  bool is_guessed = false;
+  Result<RestoredState> restored = replay_backup(request, served, time_ms, cluster, is_guessed);
   if (!restored) return fail(restored.error());
   if (!restored->archive.empty())
     fmt::print(stderr, "note: the deployment's files of that time are in {}\n",
@@ -130,7 +127,13 @@ int restore_backup(const BackupRequest& request) {
   if (!request.output.empty()) return write_restored(served, *state, request.output, description);
   const Imported imported{spool_export(*state), description, true};
   restored->state.reset();
-  return import_state(served, imported, request.replace);
+  if (is_guessed) {
+    fmt::print(stderr,
+               "note: {} may have been a drill, so its backup replaces existing data only with "
+               "`--cluster ID` and `--replace`\n",
+               cluster);
+  }
+  return import_state(served, imported, request.replace && !is_guessed);
 }
 
 }  // namespace parley

@@ -125,9 +125,10 @@ TEST_F(ContinuousBackupTest, RebuildsALostClusterFromItsBackupAlone) {
   const Finished asked = restore("latest --replace");
   EXPECT_EQ(asked.status, 78);
   EXPECT_THAT(asked.output, HasSubstr("cluster " + lost));
-  expect_restores("latest --accept-loss --cluster " + lost, "1\n2\n");
-  cli("r1", "FLUSHALL");
   expect_restores(moment, "1\n2\n");
+  cli("r1", "SET a later");
+  EXPECT_EQ(restore(moment + " --replace").status, 78);
+  expect_restores("latest --accept-loss --cluster " + lost, "1\n2\n");
 }
 
 TEST_F(ContinuousBackupTest, ARestoreThatFallsShortNeedsConsent) {
