@@ -3,6 +3,8 @@
 
 #include <fmt/core.h>
 
+#include <set>
+
 #include "apps/control/revision/differences.h"
 #include "core/kernel/log_entry.h"
 #include "core/kernel/recovery/guard.h"
@@ -93,15 +95,21 @@ const std::string* LostLogs::objection(PrincipalId peer, InstanceId instance) co
 }
 
 void LostLogs::judge() {
+  std::set<InstanceId> found;
   for (auto& [id, log] : logs_) {
     const InstanceRoute& route = *tables_.instance(id);
-    const bool is_lost = is_shown_lost(route, log);
+    // The lost disk may also have held a successor that was too young for any mark.
+    const ObjectEntry* const object = tables_.deployment.object(id);
+    const bool is_lost =
+        is_shown_lost(route, log) ||
+        (object != nullptr && log.was_empty.has_value() && found.contains(object->predecessor));
     if (is_lost && log.stage == Stage::Intact) {
+      if (!log.marker.empty()) found.insert(id);
       if (const Status recorded = lose(route); !recorded) environment_.shut_down(recorded.error());
     }
     // All nodes that held the volatile state have restarted, so the object begins empty.
     if (!is_lost && log.stage == Stage::Lost && log.marker.empty()) log.stage = Stage::Intact;
-    if (log.stage != Stage::Lost || tables_.deployment.object(id) != nullptr ||
+    if (log.stage != Stage::Lost || object != nullptr ||
         environment_.kernel().suspension(id) != nullptr)
       continue;
     environment_.driver().post([this, program = id, why = obstacle(route)] {
