@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The data directories of tests/fixtures/format_6 and later open with the same values and metrics.
+#include "core/objects/cluster_settings.h"
 #include "tests/e2e/stores/recorded_cluster.h"
 
 namespace parley::e2e::later_formats_test {
@@ -17,6 +18,9 @@ void expect_recorded_metrics(const RecordedCluster& cluster, const std::string& 
   std::ifstream recorded{cluster.folder() / "metrics.txt"};
   ASSERT_TRUE(recorded.is_open());
   for (std::string line; std::getline(recorded, line);) {
+    // All members now run this release, so the version rises.
+    if (line.starts_with("parley_cluster_version{object=\"kv\"}"))
+      line = line.substr(0, line.rfind(' ') + 1) + std::to_string(cluster_version_supported);
     EXPECT_TRUE(eventually([&] {
       return http(cluster.metrics().at(node), "GET", "/metrics").body.find(line) !=
              std::string::npos;
