@@ -33,7 +33,7 @@ without_exempt() { grep -v -x -F -f "$lint_exempt" || (($? == 1)); }
 linted_files() {
   { cpp_sources && shell_scripts; } | without_exempt
   javascript_sources
-  find_sources -name '*.py' -o -name '*.rb'
+  find_sources -name '*.py' -o -name '*.rb' -o -name '*.go' -o -name '*.php' -o -name '*.java'
 }
 
 # A stale entry would exempt a future file of the same name.
@@ -120,9 +120,21 @@ lint_ruby() {
   rubocop --cache false --enable-pending-cops --format quiet "$@"
 }
 
+# `go vet` needs the client's library, so `./dev redis failover` runs that.
+lint_test_client() {
+  case $1 in
+    *.go) ensure_packages golang-go && gofmt "$1" | diff "$1" - ;;
+    *.php) ensure_packages php-cli php-xml php-codesniffer && phpcs -n --standard=PSR12 "$1" ;;
+    *.java)
+      ensure_packages checkstyle && checkstyle -c /google_checks.xml "$1" |
+        awk '/^\[/ { print; found = 1 } END { exit found }'
+      ;;
+  esac
+}
+
 # lint [FILE...]: checks all sources that are not exempt, or the given ones.
 verb_lint() {
-  local sources c_sources scripts javascript python_files ruby_files failed=()
+  local sources c_sources scripts javascript python_files ruby_files file failed=()
   verb_setup
   ensure_packages clang-format shellcheck "$(any_of "${clang_tidy_versions[@]/#/clang-tidy-}")"
   check_exempt_list || failed+=("the exempt list")
@@ -132,7 +144,7 @@ verb_lint() {
     set -- "${sources[@]}"
   fi
   mapfile -t sources < <(printf '%s\n' "$@" | grep -E '\.(cc|h|c|c\.in)$')
-  mapfile -t scripts < <(printf '%s\n' "$@" | grep -v -E '\.(cc|h|c|c\.in|c?js|ts|py|rb)$')
+  mapfile -t scripts < <(printf '%s\n' "$@" | grep -v -E '\.(cc|h|c|c\.in|c?js|ts|py|rb|go|php|java)$')
   mapfile -t javascript < <(printf '%s\n' "$@" | grep -E '\.(c?js|ts)$')
   mapfile -t python_files < <(printf '%s\n' "$@" | grep '\.py$')
   mapfile -t ruby_files < <(printf '%s\n' "$@" | grep '\.rb$')
@@ -145,6 +157,7 @@ verb_lint() {
   fi
   ((${#python_files[@]} == 0)) || lint_python "${python_files[@]}" || failed+=("flake8 or mypy")
   ((${#ruby_files[@]} == 0)) || lint_ruby "${ruby_files[@]}" || failed+=(RuboCop)
+  for file in "$@"; do lint_test_client "$file" || failed+=("$file"); done
   if ((${#sources[@]} > 0)); then
     say "clang-format on ${#sources[@]} files"
     clang-format --dry-run --Werror "${sources[@]}" || failed+=("clang-format (run ./dev format)")

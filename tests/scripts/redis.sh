@@ -55,8 +55,10 @@ ensure_failover_clients() {
   ensure_debian_source sid golang-github-redis-go-redis 9. "$root/src/github.com/redis/go-redis/v9"
   ensure_debian_source sid golang-github-dgryski-go-rendezvous 0. \
     "$root/src/github.com/dgryski/go-rendezvous"
-  PATH=$root/toolchain/bin:$PATH CGO_ENABLED=0 GO111MODULE=off GOPATH=$root:/usr/share/gocode \
-    go build -o "$root/failover_client" tests/compatibility/libraries/failover_client.go
+  local go=(env "PATH=$root/toolchain/bin:$PATH" CGO_ENABLED=0 GO111MODULE=off
+    "GOPATH=$root:/usr/share/gocode" go)
+  "${go[@]}" vet tests/compatibility/libraries/failover_client.go
+  "${go[@]}" build -o "$root/failover_client" tests/compatibility/libraries/failover_client.go
 }
 
 verb_redis() {

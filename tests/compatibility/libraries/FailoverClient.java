@@ -2,6 +2,7 @@
 //
 // Increments a key for ever, and prints each result. Arguments: the client's name, which is also
 // the key, and the Redis ports.
+
 import java.util.Arrays;
 import java.util.Set;
 import java.util.function.LongSupplier;
@@ -12,7 +13,7 @@ import redis.clients.jedis.JedisCluster;
 import redis.clients.jedis.JedisSentinelPool;
 import redis.clients.jedis.exceptions.JedisException;
 
-public class FailoverClient {
+class FailoverClient {
   private static final int TIMEOUT_MS = 7000;
 
   private static LongSupplier connect(String name, Set<String> nodes) {

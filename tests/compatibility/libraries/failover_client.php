@@ -1,4 +1,5 @@
 <?php
+
 // SPDX-License-Identifier: Apache-2.0
 //
 // Increments a key for ever, and prints each result. Arguments: the client's name, which is also
@@ -16,7 +17,7 @@ function connect(string $name, array $ports): Redis|RedisCluster
     return $client;
 }
 
-for ($client = null; ; usleep(20000)) {
+for ($client = null;; usleep(20000)) {
     try {
         $client ??= connect($argv[1], array_slice($argv, 2));
         echo $client->incr($argv[1]) ?: throw new RedisException('the command failed'), "\n";
