@@ -27,7 +27,7 @@ eventually() {
 
 # replies HOST REPLY COMMAND...
 replies() { [[ $(redis-cli -h "$1" "${@:3}" 2>&1) == $2* ]]; }
-has_own_network() { [[ $(readlink "/proc/$1/ns/net") != $(readlink /proc/self/ns/net) ]]; }
+has_own_network() { [[ $(readlink "/proc/$1/ns/net") != "$(readlink /proc/self/ns/net)" ]]; }
 
 add_machine() {
   unshare --net sleep 600 &
