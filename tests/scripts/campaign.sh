@@ -142,8 +142,8 @@ simulate_node_rows() {
   return "$status"
 }
 
-# Damages any number of disks. A backend that cannot recover gets a tenth of the seeds, and an apply,
-# without which simulated nodes renew nothing.
+# Damages any number of disks. A backend that cannot recover gets a tenth of the seeds, and an
+# apply, without which simulated nodes renew nothing.
 campaign_losses() {
   local report=build/losses.json first=1 status=0 name seeds plan options
   compile build sim_node_test

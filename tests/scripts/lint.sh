@@ -144,7 +144,8 @@ verb_lint() {
     set -- "${sources[@]}"
   fi
   mapfile -t sources < <(printf '%s\n' "$@" | grep -E '\.(cc|h|c|c\.in)$')
-  mapfile -t scripts < <(printf '%s\n' "$@" | grep -v -E '\.(cc|h|c|c\.in|c?js|ts|py|rb|go|php|java)$')
+  mapfile -t scripts < <(printf '%s\n' "$@" |
+    grep -v -E '\.(cc|h|c|c\.in|c?js|ts|py|rb|go|php|java)$')
   mapfile -t javascript < <(printf '%s\n' "$@" | grep -E '\.(c?js|ts)$')
   mapfile -t python_files < <(printf '%s\n' "$@" | grep '\.py$')
   mapfile -t ruby_files < <(printf '%s\n' "$@" | grep '\.rb$')
