@@ -59,12 +59,12 @@ void LostLogs::follow_tables(const std::map<InstanceId, Recovered>& logs) {
 void LostLogs::follow_kernel() {
   if (!booted_at_) booted_at_ = environment_.now();
   if (witnessed_instances(tables_, self_).empty()) return timer_->cancel();
-  judge();
+  find_losses();
   timer_->start_after(0s);
 }
 
 void LostLogs::on_timer() {
-  judge();
+  find_losses();
   for (const auto& [id, log] : logs_) {
     const InstanceRoute& route = *tables_.instance(id);
     if (awaits_witnesses(route)) environment_.dial(trusted_witnesses(route));
@@ -75,7 +75,7 @@ void LostLogs::on_timer() {
 
 void LostLogs::on_peer_greeted(PrincipalId peer, ByteView part) {
   witness_.on_peer_greeted(peer, environment_.guards_revisions() ? part : ByteView{});
-  if (booted_at_) judge();
+  if (booted_at_) find_losses();
 }
 
 bool LostLogs::admit(const Arrived& arrived) {
@@ -83,7 +83,7 @@ bool LostLogs::admit(const Arrived& arrived) {
   if (witness_.has_lost(arrived.frame.issuer, id)) return false;
   if (logs_.empty()) return true;
   const RecoveryGuard* const guard = environment_.kernel().recovery_guard();
-  if (guard != nullptr && guard->loss() && !std::exchange(knows_guards_loss_, true)) judge();
+  if (guard != nullptr && guard->loss() && !std::exchange(knows_guards_loss_, true)) find_losses();
   return !logs_.contains(id) ||
          (!is_in(Stage::Lost, id) && !awaits_witnesses(*tables_.instance(id)));
 }
@@ -94,7 +94,7 @@ const std::string* LostLogs::objection(PrincipalId peer, InstanceId instance) co
   return witness_.has_lost(peer, instance) && !witness_.may_rejoin(instance) ? &reason : nullptr;
 }
 
-void LostLogs::judge() {
+void LostLogs::find_losses() {
   std::set<InstanceId> found;
   for (auto& [id, log] : logs_) {
     const InstanceRoute& route = *tables_.instance(id);

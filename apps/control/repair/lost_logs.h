@@ -56,7 +56,7 @@ class LostLogs {
   };
 
   void on_timer();
-  void judge();
+  void find_losses();
   bool is_shown_lost(const InstanceRoute& route, const Log& log) const;
   Status lose(const InstanceRoute& route);
   bool is_in(Stage stage, InstanceId instance) const;
