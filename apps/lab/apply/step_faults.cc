@@ -98,10 +98,7 @@ void StepFaults::on_request(PrincipalId node, const Request& request) {
 void StepFaults::on_decide(const NodeOutput::Decided& decided) {
   if (!run_.plan.has(FaultClass::Duplicate)) return;
   if (!decode_handover_method(decided.value)) {
-    // A lagging replica decides the call again, perhaps after the instance has begun to serve.
-    const std::pair place{decided.instance, decided.position};
-    if (!session_call_of(decided.value)) return;
-    if (!had_to_wait_.try_emplace(place, watch_.makes_calls_wait(decided.instance)).first->second)
+    if (session_call_of(decided.value) && !watch_.makes_calls_wait(decided.instance))
       last_calls_.insert_or_assign(decided.instance, decided);
   } else if (const auto last = last_calls_.extract(decided.instance)) {
     send_late(decided.instance,

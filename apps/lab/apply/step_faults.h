@@ -59,8 +59,7 @@ class StepFaults {
   std::optional<FaultClass> storage_fault_;
   bool abandons_mover_ = false;
   std::optional<std::pair<PrincipalId, InstanceId>> abandoned_;  ///< The mover and its successor.
-  std::map<std::pair<InstanceId, std::uint64_t>, bool> had_to_wait_;  ///< By position.
-  std::map<InstanceId, NodeOutput::Decided> last_calls_;     ///< Of clients, under a session.
+  std::map<InstanceId, NodeOutput::Decided> last_calls_;         ///< Of clients, under a session.
   std::optional<std::pair<InstanceId, InstanceId>> broken_;  ///< An instance, and the successor.
   Duration abandoned_at_{};
   std::uint64_t late_calls_ = 0;

@@ -1,10 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lab/run/excuses.h"
 
-#include "apps/control/repair/history_monitor.h"
 #include "apps/service/comparison/state_comparison.h"
 #include "core/kernel/recovery/guard.h"
-#include "core/kernel/recovery/object_history.h"
 
 namespace parley {
 namespace {
@@ -14,13 +12,10 @@ bool votes_unnoticed(const RunContext& run, PrincipalId node, const DiskLoss& lo
                      const InstanceRoute& object) {
   const bool is_visible =
       loss.found == DataLoss::Unbounded ||
-      (loss.found == DataLoss::LastAppend && object.on_data_loss == OnDataLoss::Recover);
-  if (is_visible || loss.redundancy != Redundancy::Exceeded ||
-      run.world.machine(node, object.id) == nullptr)
+      (loss.found == DataLoss::LastAppend && object.on_data_loss != OnDataLoss::Refuse);
+  if (is_visible || loss.redundancy != Redundancy::Exceeded || !run.votes(node, object.id))
     return false;
   const Node& kernel = *run.world.kernel(node);
-  const histories::ObjectHistory* const history = history_on(kernel, object.id);
-  if (!run.votes(node, object.id) && (history == nullptr || !history->has_founded())) return false;
   if (kernel.recovery_guard() != nullptr && kernel.recovery_guard()->loss()) return false;
   const PrincipalSet members = kernel.membership(object.id)->members;
   const ObjectEntry& entry = *run.current->deployment.object(object.id);
@@ -79,10 +74,6 @@ std::optional<Excuse> find_excuse(const RunContext& run) {
       excuse = {"a diverged state spread before it was found, and no majority agrees", false};
     if (cannot_spare_diverged_replica(run, object))
       excuse = {"a replica diverged, and the others were no intact majority", false};
-    // A replica whose short rollback nobody could notice votes again, but is faulty.
-    if (run.current->deployment.object(object.id)->is_byzantine() &&
-        (object.membership->members & run.storage.ever_damaged()).size() > faulty_max(members))
-      excuse = {"more disks were damaged than the members tolerate", false};
     for (const auto& [node, loss] : run.storage.losses()) {
       if (!object.hosts.contains(node)) continue;
       // Every peer could have told it, so another member's trouble is no excuse.
