@@ -7,6 +7,7 @@
 #include <unistd.h>
 
 #include <algorithm>
+#include <set>
 #include <thread>
 
 #include "core/base/duration.h"
@@ -25,6 +26,17 @@ int open_reserve(const std::filesystem::path& directory) {
   return ::open((directory / "reserve").c_str(), O_RDWR | O_CLOEXEC | O_NOFOLLOW | O_CREAT, 0600);
 }
 
+struct OpenReserves {
+  std::mutex mutex;
+  std::set<DiskReserve*> all;
+};
+
+OpenReserves& open_reserves() {
+  // It is never destroyed, because a thread that hangs on its disk may outlive `main`.
+  static OpenReserves* const reserves = std::make_unique<OpenReserves>().release();
+  return *reserves;
+}
+
 }  // namespace
 
 DiskReserve::DiskReserve(std::filesystem::path directory)
@@ -33,9 +45,13 @@ DiskReserve::DiskReserve(std::filesystem::path directory)
   if (file_ >= 0 && ::fstat(file_, &found) == 0)
     held_ = static_cast<std::uint64_t>(found.st_blocks) * 512 / reserve_granule * reserve_granule;
   make_room(std::min(measure().capacity / 16, opening_bytes_max));
+  const std::lock_guard lock{open_reserves().mutex};
+  open_reserves().all.insert(this);
 }
 
 DiskReserve::~DiskReserve() {
+  const std::lock_guard lock{open_reserves().mutex};
+  open_reserves().all.erase(this);
   if (file_ >= 0) ::close(file_);
 }
 
@@ -85,9 +101,19 @@ void DiskReserve::shrink_to(std::uint64_t bytes) {
   if (::ftruncate(file_, size + 1) != 0 || ::ftruncate(file_, size) != 0) held_ = 0;
 }
 
-void DiskReserve::make_room(std::uint64_t bytes) {
+bool DiskReserve::make_room(std::uint64_t bytes) {
   const Space now = space();
-  if (now.free < bytes && release(bytes - now.free)) grows_from_ = SteadyClock::now() + 1s;
+  if (now.free >= bytes || !release(bytes - now.free)) return false;
+  grows_from_ = SteadyClock::now() + 1s;
+  return true;
+}
+
+bool DiskReserve::make_room_for(const std::filesystem::path& file, std::uint64_t bytes) {
+  const std::lock_guard lock{open_reserves().mutex};
+  return std::ranges::any_of(open_reserves().all, [&](DiskReserve* each) {
+    return file.string().starts_with((each->directory_ / "").string()) &&
+           each->make_room(bytes + reserve_granule);
+  });
 }
 
 bool DiskReserve::release(std::uint64_t bytes) {

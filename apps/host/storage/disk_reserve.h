@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Disk blocks that a node holds in a file without content, so that no other process can take them.
-// The stores draw on them when the disk is full. Any thread may use it.
+// The stores and the small files draw on them when the disk is full. Any thread may use it.
 #pragma once
 
 #include <atomic>
@@ -30,10 +30,13 @@ class DiskReserve {
   /// The size that was last asked for.
   std::uint64_t target() const { return target_; }
   /// Frees blocks until the disk has this many free bytes, or the reserve is empty. If it frees
-  /// any, the reserve does not grow again for a second.
-  void make_room(std::uint64_t bytes);
+  /// any, the reserve does not grow again for a second, and it returns true.
+  bool make_room(std::uint64_t bytes);
   /// Frees at least this many bytes, or all. Returns false if the reserve was empty.
   bool release(std::uint64_t bytes);
+  /// Makes room for a small file, if the directory of some reserve contains it. Returns whether
+  /// that has freed any blocks.
+  static bool make_room_for(const std::filesystem::path& file, std::uint64_t bytes);
   /// For Store::on_shortage. Without blocks to free, it pauses before it asks for another attempt.
   bool on_shortage(std::uint64_t bytes);
   /// From now on a shortage that the reserve cannot cover fails the store.

@@ -13,6 +13,7 @@
 #include "apps/host/os/durable_file.h"
 #include "apps/host/os/incremental_sync.h"
 #include "apps/host/os/replace_file.h"
+#include "apps/host/storage/disk_reserve.h"
 
 namespace parley {
 namespace {
@@ -112,7 +113,11 @@ class LocalFiles final : public FileSystem {
   }
 
   Status replace(const std::string& path, ByteView content) override {
-    return replace_file(path, content);
+    Status status = replace_file(path, content);
+    // Another thread may make room first, so a last attempt follows even if this one makes none.
+    for (bool retries = true; !status && retries; status = replace_file(path, content))
+      retries = DiskReserve::make_room_for(path, content.size());
+    return status;
   }
   std::unique_ptr<FileOutput> create(const std::string& path) override {
     return std::make_unique<LocalOutput>(path);

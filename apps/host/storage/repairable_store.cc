@@ -102,7 +102,8 @@ Status RepairableStore::append(std::span<const StoreChange> changes) {
   const std::lock_guard lock{mutex_};
   if (failed_) return *failed_;
   if (!reports_shortage_) reserve_.make_room(reserve_.target());
-  if (Status written = store_->append(changes); !written) return written;
+  if (Status written = store_->append(changes); !written)
+    return check_directory() ? written : *failed_;
   for (const StoreChange& change : changes) {
     if (const auto log = logs_.find(change.instance); log != logs_.end())
       log->second.apply(change.persist);

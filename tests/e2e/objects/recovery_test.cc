@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Real nodes whose directories are damaged, emptied or rolled back.
+#include <fcntl.h>
+
 #include <deque>
 
 #include "tests/e2e/objects/shipped_cluster.h"
@@ -160,14 +162,17 @@ TEST_P(StoreRotTest, NodesWhoseDirectoriesHaveVanishedAcknowledgeNothing) {
   cluster.start_all();
   cluster.ask("r1", {"SET", "key", "acknowledged"});
   fs::rename(cluster.data_of("r2"), cluster.folder() / "unmounted");
-  fs::rename(cluster.data_of("r3"), cluster.folder() / "replaced");
-  fs::create_directories(cluster.data_of("r3") / GetParam());
+  const fs::path other = cluster.folder() / "other";
+  fs::create_directories(other / GetParam());
+  ASSERT_EQ(::renameat2(AT_FDCWD, other.c_str(), AT_FDCWD, cluster.data_of("r3").c_str(),
+                        RENAME_EXCHANGE),
+            0);
   torture::RespClient client;
   ASSERT_TRUE(client.connect(cluster.resp("r1"), std::chrono::seconds{3}));
   EXPECT_NE(client.commands({{"SET", "key", "lost"}}, std::chrono::milliseconds{300}).text, "OK");
   for (const char* node : {"r2", "r3"}) EXPECT_EQ(cluster.status_of(node), 74);
-  EXPECT_TRUE(cluster.logs("r2", "has vanished"));
-  EXPECT_TRUE(cluster.logs("r3", "was replaced"));
+  EXPECT_TRUE(cluster.logs("r2", "has vanished")) << cluster.log_of("r2");
+  EXPECT_TRUE(cluster.logs("r3", "was replaced")) << cluster.log_of("r3");
 }
 
 INSTANTIATE_TEST_SUITE_P(Stores, StoreRotTest, testing::Values("journal", "rocksdb"));
