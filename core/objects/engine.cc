@@ -449,7 +449,7 @@ void ObjectEngine::encode_call_state(StateWriter& out, const ActiveCall& call) {
     out.varint(number);
   }
   out.u8(static_cast<std::uint8_t>(call.mode));
-  out.u8(static_cast<std::uint8_t>(call.stage));
+  out.u8(static_cast<std::uint8_t>(static_cast<int>(call.stage) | (call.was_deferred ? 128 : 0)));
   const bool large = call.serves_uploads || call.uploaded > 0 || !call.fetched.empty();
   out.u8(static_cast<std::uint8_t>((call.memoised ? 1 : 0) | (call.opens ? 2 : 0) |
                                    (call.wrapped ? 4 : 0) | (call.pushed ? 8 : 0) |

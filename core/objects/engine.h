@@ -225,6 +225,8 @@ class ObjectEngine final : public Machine, public RestartObserver {
     /// If there is one, the call needs no session.
     std::shared_ptr<const ClientCallId> id{};
     bool only_reads = false;
+    /// A handover has made it wait. A delayed copy of that attempt may still be applied.
+    bool was_deferred = false;
     /// The engine's own, without an asker: opens the uploads' session, or times or cancels one.
     bool serves_uploads = false;
     bool needs_preparing = false;  ///< Of an upload.

@@ -191,6 +191,9 @@ void ObjectEngine::divert(CallId id, ActiveCall& call, ByteView result, Effects&
     return end(id, CallResultKind::Ok, result.subspan(diversion_size), effects);
   // The object looks for a remembered result first, so Moved covers all attempts of such a call.
   call.pushed = call.pushed_before && !(kind == Diversion::Moved && call.memoised);
+  // Traces of 0.3.0, whose stores offered that version, were recorded without this rule.
+  call.was_deferred =
+      kind == Diversion::Wait && call.memoised && offered_version_ != cluster_version_waits;
   if (call.pushed && call.attempts_left == 0) return end(id, failure_of(call), effects);
   if (kind == Diversion::Moved) return end(id, failure_of(call).kind, result, effects);
   call.attempts_left = std::max(call.attempts_left, std::uint32_t{1});
@@ -210,7 +213,7 @@ void ObjectEngine::session_forgotten(CallId id, ActiveCall& call, Effects& effec
   // that arrived before its recipient restarted, if the partition was removed since.
   call.pushed =
       call.pushed_before || (spec_.partitions && call.forward != 0 && !replays_old_trace_);
-  if (call.pushed) return end(id, failure_of(call), effects);
+  if (call.pushed || call.was_deferred) return end(id, failure_of(call), effects);
   call.session = 0;
   call.uploaded = 0;
   attempt_failed(id, call, OutcomeKind::Stale, effects);
@@ -226,7 +229,7 @@ void ObjectEngine::attempt_failed(CallId id, ActiveCall& call, OutcomeKind why, 
 }
 
 CallResult ObjectEngine::failure_of(const ActiveCall& call) const {
-  if (call.pushed) return {CallResultKind::Unknown, {}};
+  if (call.pushed || call.was_deferred) return {CallResultKind::Unknown, {}};
   return {call.id ? CallResultKind::AttemptNotApplied : CallResultKind::NotApplied, {}};
 }
 

@@ -124,12 +124,6 @@ bool HandoverWatch::is_over(InstanceId successor) const {
          instances_.at(successor).state().status().was_opened();
 }
 
-bool HandoverWatch::makes_calls_wait(InstanceId instance) const {
-  const auto found = instances_.find(instance);
-  return found != instances_.end() && !found->second.state().status().serves() &&
-         found->second.stage != HandoverStage::Moved;
-}
-
 bool HandoverWatch::is_at_rest() const {
   return std::ranges::none_of(instances_, [&](const auto& each) {
     const HandoverStatus& status = each.second.state().status();

@@ -25,8 +25,6 @@ class HandoverWatch {
 
   /// Whether the successor has been opened or cancelled.
   bool is_over(InstanceId successor) const;
-  /// Whether the instance answers the calls of clients with Wait.
-  bool makes_calls_wait(InstanceId instance) const;
   /// Whether no source keeps a tail or a seal for a successor that the registry has cancelled.
   bool is_at_rest() const;
   /// The stage of each instance, for a message.

@@ -92,14 +92,11 @@ void StepFaults::on_request(PrincipalId node, const Request& request) {
   on_moment({aimed_name(method->step), node, method->successor});
 }
 
-/// A client's last call before a step is logged once more after it, as a retry would be. A call
-/// that had to wait is left to its engine: that may end it as not applied, and never retries it
-/// then.
+/// A client's last call before a step is logged once more after it, as a retry would be.
 void StepFaults::on_decide(const NodeOutput::Decided& decided) {
   if (!run_.plan.has(FaultClass::Duplicate)) return;
   if (!decode_handover_method(decided.value)) {
-    if (session_call_of(decided.value) && !watch_.makes_calls_wait(decided.instance))
-      last_calls_.insert_or_assign(decided.instance, decided);
+    if (session_call_of(decided.value)) last_calls_.insert_or_assign(decided.instance, decided);
   } else if (const auto last = last_calls_.extract(decided.instance)) {
     send_late(decided.instance,
               SharedBytes{
