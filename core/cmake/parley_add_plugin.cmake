@@ -19,6 +19,10 @@ function(parley_add_plugin kind name)
   # Set only where Parley is a subproject. An installed parley::api carries these options itself.
   get_property(options GLOBAL PROPERTY PARLEY_PLUGIN_OPTIONS)
   list(APPEND options $<$<CXX_COMPILER_ID:GNU>:-fno-gnu-unique>)
+  # Nodes compare the machine code of their builds, so it must not contain the source folder.
+  if(NOT PROJECT_NAME STREQUAL parley)
+    list(APPEND options "-fmacro-prefix-map=${CMAKE_SOURCE_DIR}/=")
+  endif()
 
   set(module ${kind}_${name})
   add_library(${module} MODULE ${descriptor})

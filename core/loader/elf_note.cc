@@ -10,6 +10,8 @@
 #include "core/base/digest.h"
 #include "core/loader/c_manifest.h"
 
+#include "core/base/digest.h"
+
 namespace parley {
 namespace {
 
@@ -220,6 +222,36 @@ std::optional<ByteView> find_exported_data(ByteView file, std::string_view name)
   return std::nullopt;
 }
 
+struct ContentSection {
+  std::string_view names;  ///< The table of names, from its own on.
+  std::string_view content;
+  bool is_loaded;
+
+  bool is_named(const std::string& name) const { return names.starts_with(name + '\0'); }
+};
+
+/// The sections of type SHT_PROGBITS.
+std::vector<ContentSection> content_sections(ByteView file) {
+  const auto header = read_at<Elf64_Ehdr>(file, 0);
+  if (!header) return {};
+  const auto section_at = [&](std::uint64_t number) {
+    return read_at<Elf64_Shdr>(file, header->e_shoff + number * sizeof(Elf64_Shdr));
+  };
+  const auto content_of = [&](const Elf64_Shdr& section) {
+    const bool whole = inside(file, section.sh_offset, section.sh_size);
+    return whole ? text_of(file.subspan(section.sh_offset, section.sh_size)) : std::string_view{};
+  };
+  const std::string_view names = content_of(section_at(header->e_shstrndx).value_or(Elf64_Shdr{}));
+  std::vector<ContentSection> sections;
+  for (std::uint64_t i = 0; i < header->e_shnum; ++i) {
+    const auto section = section_at(i);
+    if (!section || section->sh_type != SHT_PROGBITS || section->sh_name > names.size()) continue;
+    sections.push_back({names.substr(section->sh_name), content_of(*section),
+                        (section->sh_flags & SHF_ALLOC) != 0});
+  }
+  return sections;
+}
+
 }  // namespace
 
 std::variant<std::string_view, RefusalGrounds> find_plugin_note(ByteView file) {
@@ -248,29 +280,22 @@ std::variant<std::string_view, RefusalGrounds> find_plugin_note(ByteView file) {
 }
 
 std::string_view find_program_text(ByteView file) {
-  constexpr std::string_view wanted{".parley.source\0", 15};
-  const auto header = read_at<Elf64_Ehdr>(file, 0);
-  if (!header) return {};
-  const auto section_at = [&](std::uint64_t number) {
-    return read_at<Elf64_Shdr>(file, header->e_shoff + number * sizeof(Elf64_Shdr));
-  };
-  const auto content_of = [&](const Elf64_Shdr& section) {
-    const bool whole = inside(file, section.sh_offset, section.sh_size);
-    return whole ? text_of(file.subspan(section.sh_offset, section.sh_size)) : std::string_view{};
-  };
-  const auto names = section_at(header->e_shstrndx);
-  if (!names) return {};
-  const std::string_view all_names = content_of(*names);
-  for (std::uint64_t i = 0; i < header->e_shnum; ++i) {
-    const auto section = section_at(i);
-    if (!section || section->sh_type != SHT_PROGBITS || section->sh_name > all_names.size()) {
-      continue;
-    }
-    if (!all_names.substr(section->sh_name).starts_with(wanted)) continue;
-    const std::string_view text = content_of(*section);
-    return text.substr(0, text.find('\0'));
+  for (const ContentSection& section : content_sections(file)) {
+    if (section.is_named(".parley.source"))
+      return section.content.substr(0, section.content.find('\0'));
   }
   return {};
+}
+
+std::string digest_of_machine_code(ByteView file) {
+  std::string_view compiler;
+  Fingerprint code;
+  for (const ContentSection& section : content_sections(file)) {
+    if (section.is_named(".comment")) compiler = section.content;
+    if (section.is_loaded) code.add(view_of(section.content));
+  }
+  if (compiler.empty()) return {};
+  return number(fingerprint(view_of(compiler))) + ' ' + number(code.value());
 }
 
 std::variant<PluginFacts, RefusalGrounds> read_plugin_facts(ByteView file) {

@@ -325,13 +325,20 @@ class UpgradeTest(CounterTest):
         self.assertNotIn("Warning", hosts.parley(2, "plan"))
 
     def test_a_founder_whose_build_gives_other_results_does_not_serve(self) -> None:
+        self.expect_founder_refused("-DFACTOR=2", "that gives other results")
+
+    def test_a_founder_whose_build_differs_beyond_its_examples_does_not_serve(self) -> None:
+        self.expect_founder_refused("-DFACTOR=(meter->total<99?1:2)", "from another source")
+
+    def expect_founder_refused(self, option: str, reason: str) -> None:
         hosts = self.hosts
         hosts.tables, hosts.served = table("meter", "'meter'"), ["meter"]
-        hosts.install_meter([0, 1])
-        hosts.install_meter([2], "-DFACTOR=2")
+        hosts.install_meter([0])
+        hosts.install_meter([1], "-g")
+        hosts.install_meter([2], option)
         hosts.begin()
         add_one("meter")(hosts, 1)
-        self.assertIn("that gives other results", hosts.log(2))
+        self.assertIn(reason, hosts.log(2))
         self.assertNotIn("object meter: quorum reached", hosts.log(2))
         folders = [hosts.home(index) / f"data/r{index}/plugins.kept" for index in (0, 2)]
         shutil.copytree(folders[0], folders[1], dirs_exist_ok=True)

@@ -74,16 +74,23 @@ Status ObjectCodes::claim(Replica& replica, bool has_data) {
   const ObjectEntry& object = entry_of(replica);
   const std::uint64_t guarantees = tables_.backend_guarantees(object);
   const bool is_observed = tables_.observer != nullptr && (guarantees & PARLEY_GUARANTEE_LOG) != 0;
+  const ObjectCode built = built_code_of(tables_, object);
+  const bool had_other_build = !record_.contains(object.storage_name()) ||
+                               record_.at(object.storage_name()).build != built.build;
   // A backend that keeps partitions apart stores their states, and never applies a method again.
   if (!has_data || (guarantees & PARLEY_GUARANTEE_PARTITIONS) != 0)
     record_.erase(object.storage_name());
   const auto written = record_.find(object.storage_name());
-  const ObjectCode built = built_code_of(tables_, object);
+  const FilePath unconfirmed = unconfirmed_build_marker(directory_, object);
+  const FilePath inherited = directory_ / (object.storage_name() + ".inherited");
+  if (has_data && !built.build.empty() && !unconfirmed.is_file() && had_other_build) {
+    if (Status marked = inherited.replace({}); !marked) return marked;
+  }
+  if (inherited.is_file()) peers_.accept_other_machine_code(replica.id);
   // Release 0.3.0 recorded no build, so the node can only take its own for that one.
   if (written != record_.end() && written->second == replica.code) written->second = built;
   replica.is_new = !has_data || (is_observed && written == record_.end());
   // An empty replica appends records too, so the log cannot tell this to the next start.
-  const FilePath unconfirmed = unconfirmed_build_marker(directory_, object);
   if (unconfirmed.is_file()) {
     replica.is_new = true;
   } else if (replica.is_new && !built.build.empty()) {
@@ -181,7 +188,7 @@ const std::string* ObjectCodes::objection(PrincipalId peer, InstanceId instance)
 
 /// A node that has lost its directory, or starts late, has no copy of the build that wrote the log.
 /// Unless a revision pins that build, only its peers show that its own file has been rebuilt.
-/// Founders may differ, because each host may have compiled the plugin for itself.
+/// PeerCodes compares the builds of founders, since each host may have compiled its own.
 bool ObjectCodes::would_replay_other_build(Replica& replica, PrincipalId peer) {
   const RecoveryGuard* const guard = environment_.kernel().recovery_guard();
   if (guard == nullptr || (!replica.is_new && !guard->has_unrepaired_loss())) return false;

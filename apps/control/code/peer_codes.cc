@@ -71,14 +71,23 @@ bool PeerCodes::follow_tables() {
       own_pins_[object.instance] = revision::pin_of(type);
       const bool is_shared = object.hosts().contains(self_) && object.hosts().size() > 1;
       behaviours_[{self_, object.instance}] = {
-          revision::pin_of(type), tries_examples && is_shared && !code.is_built_in()
-                                      ? loader->try_examples(type, object.object.config)
-                                      : ""};
+          revision::pin_of(type),
+          tries_examples && is_shared && !code.is_built_in()
+              ? loader->try_examples(type, object.object.config)
+              : "",
+          // The plan has compared the builds of a successor.
+          is_shared && !code.is_built_in() && object.object_id() == object.instance
+              ? environment_.machine_code_of(type)
+              : ""};
     }
     has_news = has_news || !is_implied_code(code);
     announced_.for_each([&](PrincipalId peer) { compare(peer, object); });
   }
   return has_news;
+}
+
+void PeerCodes::accept_other_machine_code(InstanceId object) {
+  if (behaviours_.contains({self_, object})) behaviours_.at({self_, object}).machine_code.clear();
 }
 
 Bytes PeerCodes::announcement(const std::set<InstanceId>& established) const {
@@ -88,9 +97,10 @@ Bytes PeerCodes::announcement(const std::set<InstanceId>& established) const {
   for (const auto& [instance, pin] : own_pins_) {
     out.u16(instance.value | pin_entry_bit);
     out.flag(false);
+    const Behaviour& own = behaviours_.at({self_, instance});
     ObjectCode entry{.plugin = established.contains(instance) ? "" : "new",
                      .version = pin,
-                     .compatible_version = behaviours_.at({self_, instance}).examples};
+                     .compatible_version = own.examples + '/' + own.machine_code};
     if (remembered_.contains(instance)) entry.settings = remembered_.at(instance);
     write_code(out, entry);
   }
@@ -122,7 +132,10 @@ void PeerCodes::on_announcement(PrincipalId peer, ByteView extensions) {
     const InstanceId pinned{static_cast<std::uint16_t>(instance.value ^ pin_entry_bit)};
     if (!code || pinned.value > instance_number_max) continue;
     new_pins_.erase({peer, pinned});
-    behaviours_[{peer, pinned}] = {code->version, code->compatible_version};
+    const std::string& digests = code->compatible_version;
+    const std::size_t slash = digests.find('/');
+    behaviours_[{peer, pinned}] = {code->version, digests.substr(0, slash),
+                                   digests.substr(slash + 1)};
     (code->plugin.empty() ? their_pins_ : new_pins_)[{peer, pinned}] = code->version;
     remembered_by_[{peer, pinned}] = own_build_of(environment_.name(self_), *code);
   }
@@ -164,11 +177,19 @@ bool PeerCodes::remember_build(PrincipalId peer, InstanceId object, bool is_foun
   return true;
 }
 
-bool PeerCodes::gives_other_results(PrincipalId peer, InstanceId object) const {
-  if (!behaviours_.contains({peer, object}) || !behaviours_.contains({self_, object})) return false;
-  const Behaviour& theirs = behaviours_.at({peer, object});
-  const Behaviour& own = behaviours_.at({self_, object});
-  return theirs.pin != own.pin && behave_differently(theirs.examples, own.examples);
+/// Null if none is known. Different compilers make different code of one source, so only the
+/// examples can tell their builds apart.
+const char* PeerCodes::difference_of_builds(PrincipalId peer, const ObjectEntry& object) const {
+  const InstanceId id = object.instance;
+  if (!behaviours_.contains({peer, id}) || !behaviours_.contains({self_, id})) return nullptr;
+  const Behaviour& theirs = behaviours_.at({peer, id});
+  const Behaviour& own = behaviours_.at({self_, id});
+  if (theirs.pin != own.pin && behave_differently(theirs.examples, own.examples))
+    return " that gives other results";
+  return is_rebuilt_pin(theirs.pin, own.pin) &&
+                 behave_differently(theirs.machine_code, own.machine_code)
+             ? " from another source, or with other compiler options"
+             : nullptr;
 }
 
 std::vector<std::string> PeerCodes::objects_with_other_builds() const {
@@ -187,10 +208,9 @@ void PeerCodes::compare(PrincipalId peer, const ObjectEntry& object) {
   if (found == theirs_.end()) return;
   const ObjectCode& own = own_.at(object.instance);
   const ObjectCode code = found->second.value_or(built_in_code(own.plugin));
-  if (code == own && gives_other_results(peer, object.instance)) {
+  if (const char* const how = code == own ? difference_of_builds(peer, object) : nullptr) {
     const std::string& reason = differences_[found->first] =
-        environment_.name(peer) + " runs a build of " + describe_code(own) +
-        " that gives other results";
+        environment_.name(peer) + " runs a build of " + describe_code(own) + how;
     return environment_.log(
         LogLevel::Error,
         "object " + object.name + ": " + reason +

@@ -7,8 +7,8 @@
 //   extensions = objects:varint { instance:u16 is_built_in:flag [code] }
 //
 // An entry whose number has the highest bit set has the pin of a user's plugin as its version, its
-// digest_of_examples as its compatible version, and the remembered builds of other nodes as its
-// settings. Greeter::set_logs describes what follows.
+// digests of examples and of machine code, joined by a slash, as its compatible version, and the
+// remembered builds of other nodes as its settings. Greeter::set_logs describes what follows.
 #pragma once
 
 #include <set>
@@ -30,6 +30,9 @@ class PeerCodes {
   /// Takes in the objects that a reload has put into the tables. Returns whether one of the new
   /// ones has code that peers cannot assume.
   bool follow_tables();
+  /// This build has taken over an existing log, so peers may have other machine
+  /// code.
+  void accept_other_machine_code(InstanceId object);
   /// It marks the builds of these objects as those that have used their logs.
   Bytes announcement(const std::set<InstanceId>& established) const;
   /// Updates what is known of the peer, and logs each difference. Accepts any bytes.
@@ -57,10 +60,11 @@ class PeerCodes {
  private:
   struct Behaviour {
     std::string pin{};
-    std::string examples{};  ///< As digest_of_examples; empty if it is unknown.
+    std::string examples{};      ///< As digest_of_examples; empty if it is unknown.
+    std::string machine_code{};  ///< Likewise, as NodeEnvironment::machine_code_of.
   };
 
-  bool gives_other_results(PrincipalId peer, InstanceId object) const;
+  const char* difference_of_builds(PrincipalId peer, const ObjectEntry& object) const;
   void compare(PrincipalId peer, const ObjectEntry& object);
 
   NodeEnvironment& environment_;

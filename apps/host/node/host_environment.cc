@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/node/host_environment.h"
 #include "apps/host/storage/log_mirror.h"
+#include "core/loader/elf_note.h"
+#include "core/loader/plugin_file.h"
+#include "core/loader/sha256.h"
 
 #include <algorithm>
 
@@ -29,6 +32,14 @@ Result<Recovered> HostEnvironment::read_log(InstanceId instance) {
     if (log && change.instance == instance) apply_change(change.persist, *log);
   }
   return log;
+}
+
+std::string HostEnvironment::machine_code_of(const Plugin& plugin) const {
+  const auto read = read_plugin_file(plugin.file);
+  const Bytes* const file = std::get_if<Bytes>(&read);
+  const bool is_unchanged =
+      file != nullptr && plugin.build.find(to_hex(sha256(*file).bytes)) != std::string::npos;
+  return is_unchanged ? digest_of_machine_code(*file) : "";
 }
 
 bool HostEnvironment::has_noted(InstanceId instance, std::string_view ending) const {

@@ -59,6 +59,7 @@ class HostEnvironment final : public NodeEnvironment, private HostLog {
   void record_rejected_snapshot(InstanceId object) override {
     parts_.calls.record_rejected_snapshot(object);
   }
+  std::string machine_code_of(const Plugin& plugin) const override;
   bool has_noted(InstanceId instance, std::string_view ending) const override;
   bool restart() override;
   void shut_down(const Error& reason) override { parts_.driver.fail(reason); }

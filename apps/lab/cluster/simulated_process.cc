@@ -117,6 +117,10 @@ void SimulatedProcess::write_log(std::vector<StoreChange> changes) {
   cluster_.world().disk(node_).append(std::move(changes));
 }
 
+std::string SimulatedProcess::machine_code_of(const Plugin& plugin) const {
+  return cluster_.machine(node_).trusts_versions ? "" : "simulated " + plugin.build;
+}
+
 std::string SimulatedProcess::try_examples(const Plugin& plugin, const Config& config) {
   if (cluster_.machine(node_).trusts_versions) return {};
   return digest_of_examples(

@@ -54,6 +54,7 @@ class SimulatedProcess final : private NodeEnvironment,
     return cluster_.tables().sources().read ? this : nullptr;
   }
   bool guards_revisions() const override { return cluster_.machine(node_).guards_revisions; }
+  std::string machine_code_of(const Plugin& plugin) const override;
   bool has_noted(InstanceId instance, std::string_view ending) const override;
   bool restart() override;
   void shut_down(const Error& reason) override;
