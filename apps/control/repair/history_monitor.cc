@@ -27,7 +27,10 @@ const histories::ObjectHistory* history_on(const Node& node, InstanceId instance
 
 bool awaits_rollout(const Node& node, InstanceId object) {
   const histories::ObjectHistory* history = history_on(node, object);
-  return history != nullptr && history->awaits_rollout();
+  // After an apply or a loss, the peers may instead have deleted the instance.
+  return history != nullptr && history->awaits_rollout() &&
+         node.tables().deployment.revision == 0 &&
+         node.participation(object) != Participation::Recovering;
 }
 
 std::uint64_t history_id_on(const Node& node, InstanceId instance) {
