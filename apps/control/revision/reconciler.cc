@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/revision/reconciler.h"
 
+#include "apps/control/revision/renewal.h"
 #include "apps/service/coverage_mark.h"
 #include "apps/service/object_service.h"
 #include "core/base/digest.h"
@@ -362,7 +363,11 @@ void Reconciler::answer_surveys() {
 
 bool Reconciler::is_stuck() const {
   if (stored_ == nullptr || stored_->step() == nullptr) return false;
-  const PrincipalSet working = heard() & peers_.running_version(stored_->version);
+  PrincipalSet working = heard() & peers_.running_version(stored_->version);
+  if (const InstanceRecord* const changed = stored_->instance(stored_->step()->instance)) {
+    for (const InstanceId id : {changed->id, changed->predecessor})
+      working -= nodes_listing(last_survey(), &LocalFacts::suspended, id);
+  }
   return stalls_.is_stuck(!working.includes(stored_->present() - stored_->excused), now());
 }
 
