@@ -52,7 +52,7 @@ void LogWitness::follow_tables(const std::map<InstanceId, Recovered>& logs) {
   for (const InstanceRoute* route : routes) {
     const InstanceId id = route->id;
     if (!logs_.try_emplace(id).second) continue;
-    record_.on_found(id, logs.contains(id) ? last_of(logs.at(id)).value : 0, token_);
+    record_.on_found(id, proven_by(id, logs.contains(id) ? last_of(logs.at(id)).value : 0), token_);
     for (const auto& [peer, known] : peers_) compare(peer, id);
   }
   on_changed(true);
@@ -92,7 +92,11 @@ void LogWitness::on_rejoined(InstanceId log) {
   if (!has_rejoined(log)) record_.rejoined.push_back(log);
   record_.directory = token_ + record_.rejoined.size();
   record_.starts.clear();
-  record_.inherited = durable_;
+  record_.inherited.clear();
+  for (const auto& [id, length] : durable_) {
+    if (logs_.contains(id)) record_.inherited[id] = proven_by(id, length);
+  }
+  stored_peaks_.clear();
   is_start_stored_ = false;
   on_changed(true);
 }
@@ -123,9 +127,15 @@ bool LogWitness::on_frame(PrincipalId from, ByteView frame) {
   for (const auto& [id, mark] : *marks) {
     if (!logs_.contains(id) || is_lost_(id) || (has_lost(from, id) && !may_rejoin(id)) ||
         (token != 0 && mark.token != token) ||
-        !environment_.tables().instance(id)->hosts.contains(from) ||
-        (record_.mark_of(id, from) == nullptr && remembered++ >= remembered_marks_max))
+        !environment_.tables().instance(id)->hosts.contains(from))
       continue;
+    if (record_.mark_of(id, from) == nullptr && remembered++ >= remembered_marks_max) {
+      if (!std::exchange(has_dropped_marks_, true))
+        environment_.log(LogLevel::Warning,
+                         "this node follows " + std::to_string(remembered_marks_max) +
+                             " logs of its peers, and cannot report the loss of further ones");
+      continue;
+    }
     logs_.at(id).stale.erase(from);
     LogMark& known = record_.peers[id][from];
     if (known.token == mark.token && known.directory == mark.directory &&
@@ -137,17 +147,36 @@ bool LogWitness::on_frame(PrincipalId from, ByteView frame) {
   return true;
 }
 
-/// A hand-written plugin may shorten its log, so its mark says only that it has one.
 std::uint64_t LogWitness::length_of(InstanceId log) const {
   const Tables& tables = environment_.tables();
   const ObjectEntry* const object = tables.deployment.object(log);
   if (object != nullptr && object->clients.contains(environment_.self())) return 0;
   if (!recovery::is_durable(tables, *tables.instance(log))) return 1;
-  const bool has_source = object == nullptr
-                              ? tables.deployment.program(log)->definition != nullptr
-                              : !object->source_digest.empty() || !object->program_digest.empty();
-  const std::uint64_t last = environment_.disk().log_of(log).value_or(LogGrowth{}).last_index;
-  return has_source ? last : std::min<std::uint64_t>(last, 1);
+  return environment_.disk().log_of(log).value_or(LogGrowth{}).last_index;
+}
+
+/// A hand-written plugin may shorten its log. Its mark is the greatest length that the node's own
+/// file records, so that an older copy of the directory still falls short of it.
+bool LogWitness::may_shrink(InstanceId log) const {
+  const Deployment& deployment = environment_.tables().deployment;
+  const ObjectEntry* const object = deployment.object(log);
+  return object == nullptr ? deployment.program(log)->definition == nullptr
+                           : object->source_digest.empty() && object->program_digest.empty();
+}
+
+/// The greatest mark that a log of this length does not contradict.
+std::uint64_t LogWitness::proven_by(InstanceId log, std::uint64_t length) const {
+  return length > 0 && may_shrink(log) ? UINT64_MAX : length;
+}
+
+void LogWitness::record_peaks() {
+  for (const auto& [id, length] : durable_) {
+    if (!logs_.contains(id) || !may_shrink(id)) continue;
+    std::uint64_t& peak = record_.starts.back().kept[id];
+    if (peak > 0 && peak >= length) continue;
+    peak = std::max<std::uint64_t>(length, 1);
+    on_changed(false);
+  }
 }
 
 void LogWitness::measure() {
@@ -165,8 +194,9 @@ std::map<InstanceId, LogMark> LogWitness::marks_for(PrincipalId peer) const {
     if (is_lost_(id) || !durable_.contains(id) || (log.objectors | log.foreign).contains(peer) ||
         !environment_.tables().instance(id)->hosts.contains(peer))
       continue;
+    const std::uint64_t peak = stored_peaks_.contains(id) ? stored_peaks_.at(id) : 1;
     marks[id] = {record_.directory, record_.first_start + record_.starts.size() - 1, token_,
-                 durable_.at(id)};
+                 may_shrink(id) ? std::min(durable_.at(id), peak) : durable_.at(id)};
   }
   return marks;
 }
@@ -195,6 +225,7 @@ void LogWitness::poll(bool stores_now) {
       environment_.send(id, *frame);
   }
   environment_.flush();
+  if (has_own_start()) record_peaks();
   if (store_at_ && (stores_now || environment_.now() >= *store_at_) && !is_storing_) store();
 }
 
@@ -216,11 +247,13 @@ void LogWitness::store() {
     return route != nullptr && !recovery::is_durable(tables, *route);
   };
   const auto done = [this, has_start = has_own_start(),
+                     peaks = has_own_start() ? record_.starts.back().kept : LogLengths{},
                      directory = record_.directory](const Status& status) {
     is_storing_ = false;
     if (!status) return on_changed(false);
-    if (has_start && directory == record_.directory && !std::exchange(is_start_stored_, true))
-      poll();
+    if (!has_start || directory != record_.directory) return;
+    stored_peaks_ = peaks;
+    if (!std::exchange(is_start_stored_, true)) poll();
   };
   store_at_.reset();
   is_storing_ = true;

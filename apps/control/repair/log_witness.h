@@ -59,6 +59,9 @@ class LogWitness {
   void compare(PrincipalId peer, InstanceId id);
   void measure();
   std::uint64_t length_of(InstanceId log) const;
+  bool may_shrink(InstanceId log) const;
+  std::uint64_t proven_by(InstanceId log, std::uint64_t length) const;
+  void record_peaks();
   std::map<InstanceId, LogMark> marks_for(PrincipalId peer) const;
   bool has_own_start() const;
   void on_changed(bool is_urgent);
@@ -72,11 +75,13 @@ class LogWitness {
   WitnessRecord record_;
   std::uint64_t token_ = 0;  ///< Of this start; 0 until the node has a witnessed instance.
   LogLengths durable_;
+  LogLengths stored_peaks_;           ///< Of the logs that `may_shrink`, in this start.
   LogLengths written_;                ///< These lengths are durable
   std::uint64_t written_syncs_ = 0;   ///< after so many syncs.
   std::optional<Duration> store_at_;  ///< Set while the file is outdated.
   std::uint64_t polls_ = 0;
   bool is_storing_ = false;
+  bool has_dropped_marks_ = false;
   bool is_start_stored_ = false;
 };
 

@@ -26,7 +26,8 @@ struct LogMark {
 
 struct ReportedStart {
   std::uint64_t token = 0;  ///< Random.
-  LogLengths kept{};        ///< The shortest logs that any later start has found.
+  /// The shortest logs that any later start has found, and the peaks of LogWitness::may_shrink.
+  LogLengths kept{};
 };
 
 struct WitnessRecord {
