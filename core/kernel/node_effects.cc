@@ -61,6 +61,8 @@ void Node::State::perform(Hosted& hosted, std::vector<Effect>& list) {
   for (const Effect& effect : list) {
     const Persist* change = hosted.guarded ? std::get_if<Persist>(&effect) : nullptr;
     if (change != nullptr) wake_guard_if(guard->on_persist(hosted.id, *change));
+    if (change != nullptr || (hosted.guarded && std::holds_alternative<Decide>(effect)))
+      wake_guard_if(guard->on_acting(hosted.id));
   }
   for (std::size_t i = 0, burst = 0; i < list.size(); ++i) {
     if (is_append(list[i])) last_append = i;

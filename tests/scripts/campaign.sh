@@ -148,7 +148,7 @@ campaign_losses() {
   local report=build/losses.json first=1 status=0 name seeds plan options
   compile build sim_node_test
   printf '%-16s %6s %8s %10s\n' backend seeds excused violations
-  for name in multi_paxos chain primary_backup vertical_paxos program pbft hotstuff; do
+  for name in multi_paxos chain primary_backup vertical_paxos program pbft hotstuff program_5; do
     seeds=${PARLEY_SIMULATE_SEEDS:-10000} plan=build/losses_$name.toml options=()
     if [[ $name =~ program|pbft|hotstuff ]]; then
       seeds=$(((seeds + 9) / 10)) options=(--apply "tests/sim/apply/$name.toml" --renew kv)

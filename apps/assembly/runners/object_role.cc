@@ -182,6 +182,7 @@ ReplicaStatus ObjectRole::replica_status() const {
   status.round = watch_->round();
   status.round_confirmed = watch_->round_confirmed();
   // Heartbeats prove nothing while an earlier slot is undecided, even one without methods.
+  if (replica_->slots < leader_->first) status.round_confirmed = 0;
   if (!leader_->proposed.empty()) {
     status.round_confirmed = std::min(status.round_confirmed, leader_->proposed.front().round);
   }

@@ -28,6 +28,17 @@ std::optional<std::uint64_t> digest_at(const RunContext& run, PrincipalId node,
   return fingerprint(state);
 }
 
+/// A `.mommie` backend shows no votes, and only a new leader repeats decisions that a crash has
+/// taken.
+bool awaits_leader(const RunContext& run, const InstanceRoute& object,
+                   const PrincipalSet& members) {
+  return object.on_data_loss == OnDataLoss::Refuse &&
+         std::ranges::all_of(members.members(), [&](PrincipalId member) {
+           const ReplicaStatus status = run.status(member, object.id);
+           return status.heartbeat > Duration{} && !(status.leads && status.round_confirmed > 0);
+         });
+}
+
 }  // namespace
 
 void FinalStates::poll() {
@@ -96,6 +107,7 @@ std::string FinalStates::unsettled() const {
       if (status.committed < std::max(latest, status.last))
         return " node " + run_.name(member) + " lags behind in " + object.name;
     }
+    if (awaits_leader(run_, object, members_of(object))) return " a leader of " + object.name;
     if (run_.has_diverged && count_states(object) > 1)
       return " the rebuild of a replica of " + object.name;
   }

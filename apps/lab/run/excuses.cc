@@ -1,21 +1,50 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lab/run/excuses.h"
 
+#include "apps/control/repair/history_monitor.h"
+#include "apps/control/start/first_contact.h"
 #include "apps/service/comparison/state_comparison.h"
 #include "core/kernel/recovery/guard.h"
+#include "core/kernel/recovery/object_history.h"
 
 namespace parley {
 namespace {
 
+/// Such a member has lost its logs, but still knows that the cluster is not new.
+bool reaches_damaged_member(const RunContext& run, const DiskLoss& loss,
+                            const InstanceRoute& object) {
+  return std::ranges::any_of(run.storage.losses(), [&](const auto& other) {
+    return other.second.found == DataLoss::Unbounded &&
+           (loss.in_reach & object.hosts).contains(other.first) &&
+           knows_cluster(run.nodes.machine(other.first).directory());
+  });
+}
+
+/// Whether the node has heard of an earlier history in time, and could have stored that.
+bool is_warned_of_history(const RunContext& run, PrincipalId node) {
+  const Node* const kernel = run.world.kernel(node);
+  if (kernel == nullptr || run.world.disk(node).synced() < run.world.disk(node).appended())
+    return false;
+  return std::ranges::any_of(run.objects(), [&](const InstanceRoute& object) {
+    const histories::ObjectHistory* const history = history_on(*kernel, object.id);
+    return history != nullptr && history->state().promised == 0 &&
+           !history->knowing_history().empty();
+  });
+}
+
 /// Whether the node votes, unaware of its loss, with a quorum that cannot know of it either.
 bool votes_unnoticed(const RunContext& run, PrincipalId node, const DiskLoss& loss,
                      const InstanceRoute& object) {
-  const bool is_visible =
-      loss.found == DataLoss::Unbounded ||
-      (loss.found == DataLoss::LastAppend && object.on_data_loss != OnDataLoss::Refuse);
-  if (is_visible || loss.redundancy != Redundancy::Exceeded || !run.votes(node, object.id))
+  if (loss.found != DataLoss::None || loss.redundancy != Redundancy::Exceeded ||
+      run.world.machine(node, object.id) == nullptr)
     return false;
   const Node& kernel = *run.world.kernel(node);
+  // Founding a history is the first vote of an emptied node.
+  const histories::ObjectHistory* const history = history_on(kernel, object.id);
+  const bool has_founded = history != nullptr && history->has_founded();
+  if (has_founded ? loss.was_warned || reaches_damaged_member(run, loss, object)
+                  : !run.votes(node, object.id))
+    return false;
   if (kernel.recovery_guard() != nullptr && kernel.recovery_guard()->loss()) return false;
   const PrincipalSet members = kernel.membership(object.id)->members;
   const ObjectEntry& entry = *run.current->deployment.object(object.id);
@@ -74,6 +103,12 @@ std::optional<Excuse> find_excuse(const RunContext& run) {
       excuse = {"a diverged state spread before it was found, and no majority agrees", false};
     if (cannot_spare_diverged_replica(run, object))
       excuse = {"a replica diverged, and the others were no intact majority", false};
+    // A replica whose short rollback nobody could notice votes again, but is faulty until a
+    // renewal.
+    if (run.current->deployment.object(object.id)->is_byzantine() &&
+        (object.membership->members & run.storage.damaged_in(object.id)).size() >
+            faulty_max(members))
+      excuse = {"more disks were damaged than the members tolerate", false};
     for (const auto& [node, loss] : run.storage.losses()) {
       if (!object.hosts.contains(node)) continue;
       // Every peer could have told it, so another member's trouble is no excuse.
@@ -107,6 +142,7 @@ void review_witnesses(const RunContext& run, const NetworkSetting& calm) {
     return world.alive(node) && world.paused_until(node) <= world.now();
   };
   for (auto& [node, loss] : run.storage.losses()) {
+    loss.was_warned = loss.was_warned || is_warned_of_history(run, node);
     for (const PrincipalId peer : loss.in_reach.members()) {
       if (is_slow || !answers(peer) || !answers(node) || !run.nodes.are_connected(node, peer))
         loss.in_reach.erase(peer);

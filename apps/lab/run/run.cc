@@ -169,7 +169,8 @@ class Run final : private ClusterObserver {
       setting_.listener->on_step(node, world_.now(), input, chosen, output);
     const auto loss = storage_.losses().find(node);
     if (loss == storage_.losses().end() || loss->second.redundancy != Redundancy::Exceeded) return;
-    if (std::holds_alternative<Boot>(input)) loss->second.in_reach = loss->second.witnesses;
+    if (std::holds_alternative<Boot>(input))
+      loss->second.in_reach = loss->second.witnesses | storage_.damaged();
     review_witnesses(run_, cluster_.setting().world.network);
     // Nothing that follows such a loss could be judged.
     if (const auto found = find_excuse(run_); found && found->covers_safety) excuse(*found);

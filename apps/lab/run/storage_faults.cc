@@ -102,9 +102,10 @@ bool StorageFaults::inject(FaultClass fault, PrincipalId node, Prng& prng) {
   };
   if (fault == FaultClass::RolledBack && std::ranges::any_of(objects, was_alone)) return false;
   Disk disk = after(fault, node, prng);
+  // Without a renewal, the only repair is to put the disk back, which every peer must still expect.
   const bool only_peers_know =
       disk.loss() == DataLoss::None ||
-      (disk.loss() == DataLoss::LastAppend &&
+      (disk.loss() == DataLoss::LastAppend && !tables.deployment.isolates_loss &&
        std::ranges::count(objects, OnDataLoss::Refuse, &InstanceRoute::on_data_loss) > 0);
   if (only_peers_know && witnesses_of(node, disk).members() != peers_of(tables, node)) return false;
   replace(node, std::move(disk));
@@ -140,6 +141,7 @@ void StorageFaults::replace(PrincipalId node, Disk disk) {
 void StorageFaults::on_loss(PrincipalId node, DataLoss found, PrincipalSet witnesses) {
   const Redundancy left = without(node);
   ever_damaged_.insert(node);
+  for (const InstanceRoute& route : tables_of(node).instances) damaged_in_[route.id].insert(node);
   losses_.emplace(node, DiskLoss{world_.disk(node), &tables_of(node), found, std::move(witnesses)});
   for (auto& [other, loss] : losses_) {
     loss.redundancy = std::max(loss.redundancy, left);
@@ -339,7 +341,11 @@ std::vector<NodeOutput::Noted> StorageFaults::credible(PrincipalId node,
 }
 
 bool StorageFaults::must_refuse(PrincipalId node) const {
-  return losses_.contains(node) && recovery::first_unrecoverable(tables_of(node), node) != nullptr;
+  const auto loss = losses_.find(node);
+  if (loss == losses_.end()) return false;
+  // No peer has acted on such an append, so its loss equals a power failure before its sync.
+  if (loss->second.found == DataLoss::LastAppend && loss->second.witnesses.empty()) return false;
+  return recovery::first_unrecoverable(tables_of(node), node) != nullptr;
 }
 
 std::string StorageFaults::not_voting(const PrincipalSet& ignored) const {

@@ -88,9 +88,11 @@ void RecoveryGuard::step(const Input& input, Effects& effects) {
   if (std::exchange(report_wanted_, false)) {
     effects.push_back(SetTimer{timer_guard_report, report_interval, report_interval});
   }
-  // No statement depends on the record counts of peers, which are all that a report writes.
+  // A report writes only the record counts of peers, on which only witnessed votes depend.
   const auto* fired = std::get_if<TimerFired>(&input);
-  const bool only_counts = fired != nullptr && fired->timer == timer_guard_report && !own_changed_;
+  const bool only_counts =
+      fired != nullptr && fired->timer == timer_guard_report && !own_changed_ &&
+      std::ranges::none_of(objects_, [&](const Guarded& each) { return needs_witnesses(each); });
   write_changes(only_counts && background_writes_ ? WriteMode::Background : WriteMode::Blocking,
                 effects);
 }
@@ -235,7 +237,7 @@ void RecoveryGuard::lose_data(bool last_append_only) {
   loss_ = Loss{};
   own_.refused = recovery::first_unrecoverable(*tables_, self_) != nullptr;
   if (own_.refused || !tables_->deployment.isolates_loss) return;
-  if (histories_) return histories_->on_loss();
+  if (histories_) return histories_->on_loss(std::nullopt);
   own_.refused = std::ranges::count(objects_, OnDataLoss::Refuse, &Guarded::policy) > 0;
 }
 
@@ -349,6 +351,8 @@ void RecoveryGuard::on_verdict(PrincipalId peer, recovery::Verdict verdict, Effe
   }
   if (!confirming_.contains(peer) && settled_) opened_.insert(peer);
   confirming_.insert(peer);
+  torn_peers_.erase(peer);
+  if (verdict.remembered_start != 0) torn_peers_.insert(peer);
   their_members_[peer] = std::move(verdict.members);
   name_recovery_peers(effects);
   confirm_objects(effects);
@@ -409,10 +413,41 @@ bool RecoveryGuard::lacks_sources() const {
   return lacks;
 }
 
+/// Whether the object cannot recover, so that its members must remember each other's votes.
+bool RecoveryGuard::needs_witnesses(const Guarded& guarded) const {
+  return guarded.policy == OnDataLoss::Refuse && histories_ && !histories_->has_earlier_rules();
+}
+
+bool RecoveryGuard::doubts_last_vote(const Guarded& guarded) const {
+  return own_.torn && !guarded.confirmed && guarded.had_records && needs_witnesses(guarded);
+}
+
+/// Another member's torn append may have held the only record of this node's last vote. If the
+/// others are a majority, they renew the object without both.
+bool RecoveryGuard::shares_torn_append_with_minority(const Guarded& guarded) const {
+  const PrincipalSet& members = guarded.members->members;
+  const std::size_t others = (members & torn_peers_).size();
+  const Deployment& deployment = tables_->deployment;
+  return others > 0 && others + 1 + majority(members.size()) <= members.size() &&
+         deployment.isolates_loss &&
+         (tables_->backend_guarantees(*deployment.object(guarded.route->id)) &
+          PARLEY_GUARANTEE_LOG) != 0;
+}
+
+void RecoveryGuard::give_up(const Guarded& guarded) {
+  histories_->on_loss(guarded.route->id);
+  history_state_ = histories_->durable_state();
+  own_changed_ = true;
+}
+
 bool RecoveryGuard::is_confirmed(const Guarded& guarded) const {
   if (!guarded.has_history) return false;
   const bool needs_all = own_.torn && guarded.policy == OnDataLoss::Refuse;
-  const PrincipalSet present = confirming_ | PrincipalSet{self_};
+  PrincipalSet present = confirming_ | PrincipalSet{self_};
+  // A member that has lost data cannot tell whether a torn append held a vote.
+  for (const auto& [peer, stale] : stale_peers_) {
+    if (stale.is_unaware && doubts_last_vote(guarded)) present.erase(peer);
+  }
   // Members that a master chooses go on without a majority of their own, down to a single one.
   if (guarded.master && !needs_all) {
     const Guarded* master = find(*guarded.master);
@@ -440,6 +475,7 @@ void RecoveryGuard::confirm_objects(Effects& effects) {
   bool awaits_all = false;
   for (Guarded& each : objects_) {
     if (!each.confirmed && is_confirmed(each)) {
+      if (doubts_last_vote(each) && shares_torn_append_with_minority(each)) give_up(each);
       each.confirmed = true;
       own_changed_ = frozen_.erase(each.route->id) > 0 || own_changed_;
       opened_ |= confirming_;

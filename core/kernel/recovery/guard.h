@@ -45,6 +45,7 @@ class RecoveryGuard final : public Machine {
     std::uint64_t token = 0;  ///< Of its start.
     recovery::Finding finding = recovery::Finding::Current;
     bool has_voted = false;  ///< With that directory.
+    bool is_unaware = true;  ///< It has neither admitted the loss nor got its directory back.
   };
 
   /// `tables` outlives the guard. `objects` are those of recovery::guarded_objects.
@@ -63,6 +64,8 @@ class RecoveryGuard final : public Machine {
   bool on_reload(const Tables& tables, const std::vector<const InstanceRoute*>& started,
                  const std::map<InstanceId, Recovered>& logs);
   bool on_persist(InstanceId instance, const Persist& persist);
+  /// The object writes or decides something, perhaps because of a peer's latest statement.
+  bool on_acting(InstanceId instance);
   /// The oldest write that is WriteMode::Reported has become durable.
   bool on_durable(InstanceId instance);
   /// A statement from the peer carries its stamp.
@@ -117,6 +120,7 @@ class RecoveryGuard final : public Machine {
     std::deque<std::uint64_t> reported{};  ///< `appended` after each write that awaits on_durable.
     bool has_history = true;               ///< HistoryCheck::serves.
     PrincipalSet closed{};                 ///< HistoryCheck::closed_peers.
+    bool had_records = false;              ///< Before this start.
   };
   /// What the guard keeps on disk about its own node.
   struct Own {
@@ -156,6 +160,10 @@ class RecoveryGuard final : public Machine {
   void announce(const PrincipalSet& peers, Effects& effects) const;
   void ask_again(Effects& effects);
   void confirm_objects(Effects& effects);
+  bool needs_witnesses(const Guarded& guarded) const;
+  bool doubts_last_vote(const Guarded& guarded) const;
+  bool shares_torn_append_with_minority(const Guarded& guarded) const;
+  void give_up(const Guarded& guarded);
   bool is_confirmed(const Guarded& guarded) const;
   PrincipalSet first_peers() const;
   std::vector<HistoryCheck::ObjectView> object_views() const;
@@ -165,6 +173,7 @@ class RecoveryGuard final : public Machine {
   // What it remembers of its peers, and its log (guard_memory.cc).
   void on_announcement(PrincipalId peer, const recovery::Announcement& message, Effects& effects);
   std::map<InstanceId, PrincipalSet> known_members() const;
+  void on_peer_loss(PrincipalId peer);
   void on_stale_peer(PrincipalId peer, const StalePeer& stale, Effects& effects);
   void report(Effects& effects);
   bool wants_report();
@@ -204,6 +213,7 @@ class RecoveryGuard final : public Machine {
   PrincipalSet asked_{};
   PrincipalSet wanted_{};  ///< To be asked at the next wake.
   PrincipalSet confirming_{};
+  PrincipalSet torn_peers_{};  ///< They may have forgotten the latest votes of this node.
   std::map<PrincipalId, std::map<InstanceId, PrincipalSet>> their_members_{};
   PrincipalSet opened_{};
   bool settled_ = false;  ///< All peers have answered, or the grace period is over.

@@ -54,6 +54,11 @@ void RecoveryGuard::on_announcement(PrincipalId peer, const recovery::Announceme
     if (is_empty && !histories_->has_earlier_rules()) verdict.members = known_members();
     return effects.push_back(Send{peer, recovery::Verdict::type, parley::encode(verdict)});
   }
+  if (stale_peers_.contains(peer)) stale_peers_.at(peer).is_unaware = false;
+  if (!is_unknown && known->second.lineage.current().number < lineage.superseded_below &&
+      (lineage.starts.size() < recovery::starts_kept ||
+       lineage.identity != known->second.lineage.identity))
+    on_peer_loss(peer);
   const bool is_new_start =
       known == peers_.end() || known->second.lineage.current().token != verdict.token;
   recovery::PeerMemory& memory = peers_[peer];
@@ -76,6 +81,10 @@ void RecoveryGuard::on_announcement(PrincipalId peer, const recovery::Announceme
     announce(PrincipalSet{peer}, effects);
   }
   if (!message.wants_answer) return;
+  const auto is_in_doubt = [&](const Guarded& each) {
+    return doubts_last_vote(each) || (needs_witnesses(each) && has_lost(each.route->id));
+  };
+  verdict.remembered_start = std::ranges::any_of(objects_, is_in_doubt) ? 1 : 0;
   verdict.members = known_members();
   effects.push_back(Send{peer, recovery::Verdict::type, parley::encode(verdict)});
 }
@@ -84,6 +93,16 @@ std::map<InstanceId, PrincipalSet> RecoveryGuard::known_members() const {
   std::map<InstanceId, PrincipalSet> members;
   for (const Guarded& each : objects_) members[each.route->id] = each.members->members;
   return members;
+}
+
+/// The peer has admitted a loss since this node's append was torn, and may have been its only
+/// witness.
+void RecoveryGuard::on_peer_loss(PrincipalId peer) {
+  for (const Guarded& each : objects_) {
+    if (doubts_last_vote(each) && each.members->members.contains(peer) &&
+        tables_->deployment.isolates_loss)
+      give_up(each);
+  }
 }
 
 void RecoveryGuard::on_stale_peer(PrincipalId peer, const StalePeer& stale, Effects& effects) {
@@ -144,6 +163,7 @@ bool RecoveryGuard::remember_records(InstanceId instance, PrincipalId peer, std:
 
 void RecoveryGuard::on_recovered(InstanceId instance, LogIndex last) {
   at_start_[instance] = object(instance).last = last.value;
+  object(instance).had_records = last.value > 0;
 }
 
 bool RecoveryGuard::on_persist(InstanceId instance, const Persist& persist) {
@@ -154,6 +174,14 @@ bool RecoveryGuard::on_persist(InstanceId instance, const Persist& persist) {
   guarded.unsynced = persist.mode == WriteMode::Blocking ? 0 : guarded.unsynced + after - before;
   if (persist.mode == WriteMode::Reported) guarded.reported.push_back(after);
   return wakes;
+}
+
+/// A backend without recovery cuts a torn append if no member remembers it. A vote must therefore
+/// be remembered by the same sync that makes its consequences durable.
+bool RecoveryGuard::on_acting(InstanceId instance) {
+  if (peers_grown_.empty() || !needs_witnesses(object(instance))) return false;
+  peers_changed_ |= std::exchange(peers_grown_, {});
+  return true;
 }
 
 bool RecoveryGuard::on_durable(InstanceId instance) {

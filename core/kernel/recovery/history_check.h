@@ -45,8 +45,8 @@ class HistoryCheck {
   virtual void on_timer() = 0;
   /// `tables` lives until the next call. `objects` are all that are guarded from now on.
   virtual void on_reload(const Tables& tables, std::span<const ObjectView> objects) = 0;
-  /// The node has lost more than its last append, and runs on.
-  virtual void on_loss() = 0;
+  /// The node has lost more than its last append, in all objects or in one, and runs on.
+  virtual void on_loss(std::optional<InstanceId> only) = 0;
   /// Whether the peer holds another history, or has restarted and not yet said which one it holds.
   virtual bool may_be_foreign(PrincipalId peer) const = 0;
   /// Whether the node must never take part in the object again (Deployment::isolates_loss).

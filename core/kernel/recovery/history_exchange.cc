@@ -101,10 +101,11 @@ bool HistoryExchange::cannot_recover(InstanceId instance) const {
          OnDataLoss::Refuse;
 }
 
-void HistoryExchange::on_loss() {
+void HistoryExchange::on_loss(std::optional<InstanceId> only) {
   if (!lost_) lost_.emplace();
   for (const auto& [instance, history] : objects_) {
-    if (history.state().stage != Stage::Empty && cannot_recover(instance))
+    if (history.state().stage != Stage::Empty && cannot_recover(instance) &&
+        only.value_or(instance) == instance)
       (*lost_)[instance] = true;
   }
 }

@@ -33,7 +33,7 @@ class HistoryExchange final : public HistoryCheck {
   bool on_report(PrincipalId peer, ByteView record, Effects& effects) override;
   void on_timer() override;
   void on_reload(const Tables& tables, std::span<const ObjectView> objects) override;
-  void on_loss() override;
+  void on_loss(std::optional<InstanceId> only) override;
   bool may_be_foreign(PrincipalId peer) const override;
   bool has_lost(InstanceId instance) const override { return lost_ && lost_->contains(instance); }
   std::map<InstanceId, PrincipalId> advance(std::span<const ObjectView> objects,

@@ -139,6 +139,7 @@ struct Verdict {
   static constexpr StatementType type{2};
   std::uint64_t token = 0;    ///< Of the start that is answered.
   std::uint64_t finding = 0;  ///< A Finding.
+  /// With Current, it is 1 if the issuer has a torn append or a lost object itself.
   std::uint64_t remembered_start = 0;
   std::map<InstanceId, PrincipalSet> members{};  ///< As far as the issuer knows.
 

@@ -74,6 +74,15 @@ void ObjectHistory::review_emptiness(const Surroundings& peers, bool has_lost_da
     state_.joined |= at_stage(peers, Stage::Identified);
   if (has_lost_data && setting_.founding == Founding::Forbidden)
     state_.joined.insert(setting_.self);
+  // A peer's loss must still prevent a founding while that peer restarts.
+  const auto has_lost = [](const auto& peer) {
+    return peer.second.state.stage == Stage::Empty &&
+           peer.second.state.joined == PrincipalSet{peer.first};
+  };
+  const auto lost = std::ranges::find_if(peers.reports, has_lost);
+  if (state_.promised == 0 && state_.joined.empty() && is_unknown_ && lost != peers.reports.end() &&
+      !has_committed_nothing(peers))
+    state_.joined = {setting_.self, lost->first};
   knowing_history_ = reporting(peers, [](const ObjectReport& each) {
     return each.state.stage == Stage::Empty && !each.state.joined.empty();
   });
