@@ -14,6 +14,8 @@ namespace {
 
 /// Zeros written at a time: enough that few syncs pay for them, and those little.
 constexpr std::uint64_t reserve_size = 512 << 10;
+/// With larger frames, writing every block twice costs more than recording the size.
+constexpr std::uint64_t small_frame_size_max = 32 << 10;
 constexpr std::array<std::uint8_t, std::size_t{64} << 10> zero_block{};
 
 Status write_zeros(disk::File& file, std::uint64_t from, std::uint64_t to) {
@@ -131,9 +133,10 @@ Result<LogFile> LogFile::resume(const std::filesystem::path& directory, const Fi
 
 Status LogFile::reserve(std::uint64_t size) {
   if (size <= size_) return {};
+  const std::uint64_t ahead = usual_frame_size_ > small_frame_size_max ? 0 : reserve_size;
   // After the new bytes, so that nothing is written twice.
-  if (Status written = write_zeros(file_, size, size + reserve_size); !written) return written;
-  size_ = size + reserve_size;
+  if (Status written = write_zeros(file_, size, size + ahead); !written) return written;
+  size_ = size + ahead;
   return {};
 }
 
@@ -147,6 +150,7 @@ Status LogFile::write_end_marker() {
 Status LogFile::append(Bytes& frame, std::uint64_t synced) {
   seal_frame(frame, salt_, next_frame_, synced);
   Writer{frame}.u64(end_marker(salt_, next_frame_ + 1));
+  usual_frame_size_ = (3 * usual_frame_size_ + frame.size()) / 4;
   if (Status reserved = reserve(end_ + frame.size()); !reserved) return reserved;
   if (Status written = file_.write_at(end_, frame); !written) return written;
   end_ += frame.size() - end_marker_size;

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The journal file that is being written. Zeros are written ahead of the frames, so that a sync
+// The journal file that is being written. Zeros are written ahead of small frames, so that a sync
 // finds the size unchanged and need not record it, which takes a third of the time.
 #pragma once
 
@@ -62,6 +62,7 @@ class LogFile {
   std::uint64_t next_frame_ = 1;
   std::uint64_t end_ = 0;
   std::uint64_t size_ = 0;
+  std::uint64_t usual_frame_size_ = 0;  ///< A moving average.
 };
 
 }  // namespace parley::journal
