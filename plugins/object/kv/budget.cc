@@ -31,10 +31,10 @@ struct ReplyExtent {
 
 /// Records the work of adding and removing data, and whether the command took something.
 CommandReply run_observed(Call& call, const CommandSpec& spec) {
-  const std::uint64_t before = call.state.memory_used();
+  const std::uint64_t before = call.state.unpacked_size();
   const std::uint64_t version = call.state.version;
   CommandReply reply = spec.run(call);
-  const std::uint64_t after = call.state.memory_used();
+  const std::uint64_t after = call.state.unpacked_size();
   call.meter.record((std::max(before, after) - std::min(before, after)) /
                     (element_charge / cost::lookup));
   if ((spec.flags & takes_job) != 0 && call.state.version != version)
@@ -50,7 +50,7 @@ Meter meter_for(const State& state) {
   const std::size_t reply_size = state.limits().reply_size;
   if (state.cluster_version < version_with_budgets) return Meter{reply_size};
   return Meter{reply_size, std::clamp(state.working_memory(), budget_memory_min, budget_memory_max),
-               budget_steps_min + state.memory_used()};
+               budget_steps_min + state.unpacked_size()};
 }
 
 // The sizes of the words must not be charged, because a script has other words in the log than at
@@ -64,6 +64,7 @@ CommandReply run_metered(Call& call, const CommandSpec& spec) {
   CommandReply reply = !starts                     ? CommandReply{}
                        : (spec.flags & reads) != 0 ? spec.run(call)
                                                    : run_observed(call, spec);
+  call.state.unpacked.trim();
   meter.release_to(held);
   if (meter.is_exceeded()) {
     meter.set_reply_room(room);

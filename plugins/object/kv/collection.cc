@@ -18,10 +18,15 @@ std::string_view name_of(Type type) {
 }
 
 Type type_of(const Entry& entry) {
-  return entry.collection() == nullptr ? Type::String : entry.collection()->type();
+  if (entry.is_string()) return Type::String;
+  return entry.is_packed() ? Type{entry.packed_head().type} : entry.collection()->type();
 }
 
-std::unique_ptr<Collection> read_collection(Type type, PartReader& in, std::uint64_t charge_max) {
+std::size_t elements_count(const Entry& entry) {
+  return entry.is_packed() ? entry.packed_head().size : entry.collection()->size();
+}
+
+std::unique_ptr<Collection> read_collection(Type type, PartReader& in, ChargeLimit charge_max) {
   switch (type) {
     case Type::String:
       break;

@@ -22,9 +22,11 @@ enum class Type : std::uint8_t { String, List, Set, SortedSet, Hash, Stream };
 /// As the command TYPE prints it.
 std::string_view name_of(Type type);
 Type type_of(const Entry& entry);
+/// As Collection::size. Precondition: the entry is no string.
+std::size_t elements_count(const Entry& entry);
 /// These take null for an absent key.
 inline bool holds_collection(const Entry* entry) {
-  return entry != nullptr && entry->collection() != nullptr;
+  return entry != nullptr && !entry->is_string();
 }
 inline StringValue string_of(const Entry* entry) {
   return entry == nullptr ? StringValue{} : entry->string();
@@ -39,11 +41,12 @@ class Collection {
   virtual std::unique_ptr<Collection> clone() const = 0;
   /// The number of elements. A key is removed when this falls to 0, unless it holds a stream.
   virtual std::size_t size() const = 0;
-  /// What counts against the quota, in constant time. It depends only on the content, and it is
-  /// at least the size of what `write` writes.
+  /// What it would take with an allocation for each element. Work is charged by this size, and so
+  /// is the quota below version_with_packed_charges. It takes constant time, and depends only on
+  /// the content.
   virtual std::uint64_t charged_bytes() const = 0;
-  /// What OBJECT ENCODING reports.
-  virtual std::string_view encoding() const = 0;
+  /// The part of that which packing saves, likewise. The rest is at least what `write` writes.
+  virtual std::uint64_t saved_bytes() const = 0;
   /// Writes one part of the canonical encoding: from `position`, which is 0 at first, until at
   /// least `size` bytes are written. Returns the position of the next part, or 0 after the last.
   /// The parts, joined, do not depend on `size`.
@@ -65,6 +68,26 @@ class Collection {
   Collection() = default;
   Collection(const Collection&) = default;
   Collection& operator=(const Collection&) = default;
+
+  /// For a type that packing.h covers, and that writes a number of this size with each element.
+  std::uint64_t saved_by_packing(const Tree& elements, std::uint64_t number_size) const {
+    if (elements.empty() || elements.size() > packed_elements_max ||
+        elements.bytes() > packed_bytes_max)
+      return 0;
+    return charged_bytes() - packed_collection_charge - elements.bytes() -
+           (packed_element_charge + number_size) * elements.size();
+  }
+};
+
+/// The most that a collection which is being read may be charged.
+struct ChargeLimit {
+  std::uint64_t bytes = 0;
+  bool counts_savings = false;
+
+  bool is_exceeded_by(const Collection& collection) const {
+    const std::uint64_t charge = collection.charged_bytes();
+    return charge > bytes && (!counts_savings || charge - collection.saved_bytes() > bytes);
+  }
 };
 
 /// The usual charge of a tree of elements.
@@ -72,13 +95,13 @@ inline std::uint64_t charge_of(const Tree& elements) {
   return elements.bytes() + element_charge * elements.size();
 }
 
-/// Collection::write for a type that writes a count and then each element of one tree.
-template <class WriteElement>
-std::uint64_t write_elements(const Tree& elements, Writer& out, std::uint64_t position,
+/// Collection::write for a type that writes a count and then each element of a Tree or Sequence.
+template <class Items, class WriteElement>
+std::uint64_t write_elements(const Items& elements, Writer& out, std::uint64_t position,
                              std::size_t size, WriteElement&& write_element) {
   const std::size_t begin = out.size();
   if (position == 0) out.varint(elements.size());
-  for (Tree::Cursor at = elements.at(position); at; at.next()) {
+  for (auto at = elements.at(position); at; at.next()) {
     write_element(*at);
     if (++position < elements.size() && out.size() - begin >= size) return position;
   }
@@ -88,6 +111,6 @@ std::uint64_t write_elements(const Tree& elements, Writer& out, std::uint64_t po
 /// Reads what Collection::write wrote. Total. If the bytes are malformed, it fails the reader and
 /// returns null. It also returns null, but does not fail the reader, as soon as the collection is
 /// charged more than `charge_max`.
-std::unique_ptr<Collection> read_collection(Type type, PartReader& in, std::uint64_t charge_max);
+std::unique_ptr<Collection> read_collection(Type type, PartReader& in, ChargeLimit charge_max);
 
 }  // namespace parley::kv

@@ -13,6 +13,8 @@ namespace parley::kv {
 // The cursor names a key, not a position, because keys come and go between steps.
 bool Defragmentation::step(State& state, Bytes& cursor, const Test& should_move) {
   Defragmentation run{should_move};
+  state.unpacked.clear();
+  state.estimates.clear();
   Reader in{cursor};
   std::size_t database = in.varint();
   if (database >= state.databases_in_use()) return false;

@@ -39,12 +39,12 @@ std::size_t magnitude_of(std::int64_t number);
 /// HLEN, SCARD, LLEN and ZCARD.
 template <class T>
 CommandReply run_size(Call& call) {
-  const Found<T> found = call.keys.find_as<T>(call.words[1]);
-  if (found.wrong_type) return wrong_type();
-  return number_reply(found.value == nullptr
-                          ? 0
-                          : found.value->size() -
-                                found.value->expired_count(call.keys.expired_to_ms()));
+  const Entry* const entry = call.keys.find(call.words[1]);
+  if (entry == nullptr) return number_reply(0);
+  if (type_of(*entry) != T::type_id) return wrong_type();
+  const std::size_t expired =
+      entry->is_packed() ? 0 : entry->collection()->expired_count(call.keys.expired_to_ms());
+  return number_reply(elements_count(*entry) - expired);
 }
 
 /// HDEL, SREM and ZREM.

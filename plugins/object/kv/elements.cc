@@ -32,6 +32,17 @@ CommandReply shown_reply(const Entry& element, Shown shown) {
                                                    : score_reply(SortedSet::score_of(element)));
 }
 
+template <class Pointers, class Items>
+Pointers pointers_to(Meter& meter, const Items& items, IndexRange range, bool reversed) {
+  if (!meter.hold(cost::pointer * range.count) || !meter.spend(range.count)) return {};
+  Pointers pointers;
+  pointers.reserve(range.count);
+  for (auto at = items.at(range.first); pointers.size() < range.count; at.next())
+    pointers.push_back(at.operator->());
+  if (reversed) std::ranges::reverse(pointers);
+  return pointers;
+}
+
 }  // namespace
 
 IndexRange clamp_range(std::int64_t start, std::int64_t stop, std::size_t size) {
@@ -43,14 +54,11 @@ IndexRange clamp_range(std::int64_t start, std::int64_t stop, std::size_t size) 
 }
 
 Elements elements_of(Meter& meter, const Tree& tree, IndexRange range, bool reversed) {
-  if (!meter.hold(cost::pointer * range.count) || !meter.spend(range.count)) return {};
-  Elements elements;
-  elements.reserve(range.count);
-  for (Tree::Cursor at = tree.at(range.first); elements.size() < range.count; at.next()) {
-    elements.push_back(&*at);
-  }
-  if (reversed) std::ranges::reverse(elements);
-  return elements;
+  return pointers_to<Elements>(meter, tree, range, reversed);
+}
+
+Records elements_of(Meter& meter, const Sequence& records, IndexRange range, bool reversed) {
+  return pointers_to<Records>(meter, records, range, reversed);
 }
 
 // A Fisher-Yates shuffle of the positions that records only those that were swapped.
@@ -93,6 +101,16 @@ CommandReply elements_reply(Call& call, const Elements& elements, Shown shown) {
   for (const Entry* const element : elements) items.push_back(shown_reply(*element, shown));
   const bool pairs = shown == Shown::KeyAndValue || shown == Shown::KeyAndScore;
   return {std::move(items), pairs ? CommandReply::Shape::Pairs : CommandReply::Shape::Plain};
+}
+
+CommandReply elements_reply(Call& call, const Records& records) {
+  std::size_t size = 0;
+  for (const Record record : records) size += reply_item_charge + record.key().size();
+  if (!call.take_room(size, records.size())) return call.no_room();
+  CommandReply::Array items;
+  items.reserve(records.size());
+  for (const Record record : records) items.push_back(text_reply(record.key()));
+  return {std::move(items)};
 }
 
 CommandReply pair_reply(CommandReply first, CommandReply second) {

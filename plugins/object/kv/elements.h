@@ -12,11 +12,13 @@
 #include <vector>
 
 #include "plugins/object/kv/commands.h"
+#include "plugins/object/kv/sequence.h"
 
 namespace parley::kv {
 
 /// Valid until their collection changes.
 using Elements = std::vector<const Entry*>;
+using Records = std::vector<Record>;
 
 /// Consecutive positions in a tree.
 struct IndexRange {
@@ -29,9 +31,10 @@ struct IndexRange {
 
 /// The positions from `start` to `stop` inclusive that exist. A negative one counts from the end.
 IndexRange clamp_range(std::int64_t start, std::int64_t stop, std::size_t size);
-// These two return nothing if the budget is exceeded.
+// These return nothing if the budget is exceeded.
 /// Precondition: the positions exist.
 Elements elements_of(Meter& meter, const Tree& tree, IndexRange range, bool reversed = false);
+Records elements_of(Meter& meter, const Sequence& records, IndexRange range, bool reversed = false);
 /// Different entries in random order. Precondition: the tree has that many.
 Elements sample_of(Meter& meter, const Tree& tree, std::size_t count, std::uint64_t chance);
 
@@ -47,18 +50,20 @@ CommandReply element_reply(Call& call, std::string_view text);
 bool take_room_for(Call& call, const Elements& elements, Shown shown);
 /// An array, or the error if the reply has no room. Two items per element have the shape Pairs.
 CommandReply elements_reply(Call& call, const Elements& elements, Shown shown = Shown::Key);
+CommandReply elements_reply(Call& call, const Records& records);
 /// An array of two items. It moves them, which an initializer list would not.
 CommandReply pair_reply(CommandReply first, CommandReply second);
 
 /// Stores the result of a command, and replies with its size. `make` is called only if the quota
-/// has room for a collection whose elements are charged `charge`. The default event is the
-/// command's name.
+/// has room for a collection whose elements are charged `charge`, of which packing saves `saved`.
+/// The default event is the command's name.
 template <class Make>
 CommandReply store_result(Call& call, std::string_view key, std::uint64_t charge, Make&& make,
-                          std::string_view event = {}) {
+                          std::string_view event = {}, std::uint64_t saved = 0) {
   const Entry* const replaced = call.keys.find(key);
-  const std::uint64_t freed = replaced == nullptr ? 0 : replaced->bytes();
-  if (charge > freed && !call.may_grow(charge - freed)) return {};
+  const std::uint64_t freed = replaced == nullptr ? 0 : call.state.charge_of(*replaced);
+  const std::uint64_t needed = charge - (call.state.counts_savings() ? saved : 0);
+  if (needed > freed && !call.may_grow(needed - freed)) return {};
   if (!call.meter.spend(charge / element_charge * cost::insertion)) return {};
   std::unique_ptr<Collection> result = make();
   const std::size_t size = result->size();
@@ -76,14 +81,14 @@ inline std::string_view read_element_text(PartReader& in) {
 /// read_collection for what write_elements wrote. `read_element` adds one element to the
 /// collection, and returns false if it is malformed or out of order.
 template <class T, class ReadElement>
-std::unique_ptr<T> read_elements(PartReader& in, std::uint64_t charge_max,
+std::unique_ptr<T> read_elements(PartReader& in, ChargeLimit charge_max,
                                  ReadElement&& read_element) {
   auto collection = std::make_unique<T>();
   const std::uint64_t count = in.varint();
   if (count == 0) in.fail();
   while (in.ok() && collection->size() < count) {
     if (!read_element(*collection)) in.fail();
-    if (collection->charged_bytes() > charge_max) return nullptr;
+    if (charge_max.is_exceeded_by(*collection)) return nullptr;
   }
   return in.ok() ? std::move(collection) : nullptr;
 }

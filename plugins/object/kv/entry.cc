@@ -10,6 +10,8 @@
 namespace parley::kv {
 namespace {
 
+constexpr std::size_t key_size_mask = 0x0FFF'FFFF;
+
 /// A long value gets up to a sixteenth more room, so that repeated APPENDs take linear time.
 std::size_t value_capacity(std::size_t size) {
   constexpr std::size_t exact_below = 4096;
@@ -33,9 +35,15 @@ std::int64_t shifted_deadline(std::int64_t deadline_ms, std::int64_t by_ms) {
 }
 
 std::uint64_t Entry::bytes() const {
+  if (is_packed()) return std::uint64_t{key_size_} + packed_head().charged_bytes;
   const Collection* const elements = collection();
   return std::uint64_t{key_size_} + value_size_ +
          (elements == nullptr ? 0 : elements->charged_bytes());
+}
+
+std::uint64_t Entry::saved_bytes() const {
+  if (is_string()) return 0;
+  return is_packed() ? packed_head().saved_bytes : collection()->saved_bytes();
 }
 
 std::int64_t Entry::first_deadline_of_collection() const {
@@ -90,7 +98,7 @@ EntryPointer EntryPointer::allocate(std::string_view key, std::string_view value
   void* const memory = ::operator new(sizeof(Entry) + fields * Entry::field_size + key.size() +
                                       value_capacity(flat_size));
   auto* const entry = new (memory) Entry{};
-  entry->key_size_ = key.size() & 0x1FFF'FFFF;
+  entry->key_size_ = key.size() & key_size_mask;
   entry->expires_ = expires;
   entry->has_collection_ = held.collection != nullptr;
   entry->has_pages_ = held.pages != nullptr;
@@ -121,6 +129,27 @@ EntryPointer EntryPointer::make(std::string_view key, std::unique_ptr<Collection
   return allocate(key, {}, 0, {collection.release(), nullptr}, version, deadline_ms);
 }
 
+EntryPointer EntryPointer::make_packed(std::string_view key, std::string_view value,
+                                       std::uint64_t version, std::int64_t deadline_ms) {
+  EntryPointer made = make(key, value, version, deadline_ms);
+  const_cast<Entry*>(made.entry_)->is_packed_ = true;
+  return made;
+}
+
+EntryPointer EntryPointer::join(std::initializer_list<std::string_view> parts) {
+  std::size_t size = 0;
+  for (const std::string_view part : parts) size += part.size();
+  PARLEY_ASSERT(size <= key_size_mask);
+  void* const memory = ::operator new(sizeof(Entry) + size);
+  auto* const entry = new (memory) Entry{};
+  entry->key_size_ = size & key_size_mask;
+  char* at = static_cast<char*>(memory) + sizeof(Entry);
+  for (const std::string_view part : parts) at += part.copy(at, part.size());
+  EntryPointer made;
+  made.entry_ = entry;
+  return made;
+}
+
 EntryPointer EntryPointer::make_sized(std::string_view key, std::string_view value,
                                       std::size_t size, std::uint64_t version,
                                       std::int64_t deadline_ms) {
@@ -135,6 +164,7 @@ EntryPointer EntryPointer::make_like(std::string_view key, const Entry& source,
   if (const Tree* const pages = source.pages()) {
     return allocate(key, {}, source.value_size_, {nullptr, new Tree{*pages}}, version, deadline_ms);
   }
+  if (source.is_packed()) return make_packed(key, source.value(), version, deadline_ms);
   const Collection* const collection = source.collection();
   if (collection == nullptr) return make(key, source.value(), version, deadline_ms);
   return make(key, collection->clone(), version, deadline_ms);

@@ -10,6 +10,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <cstring>
+#include <initializer_list>
 #include <limits>
 #include <memory>
 #include <span>
@@ -32,6 +33,14 @@ inline constexpr std::int64_t no_deadline = std::numeric_limits<std::int64_t>::m
 /// The sum, kept within the range of deadlines.
 std::int64_t shifted_deadline(std::int64_t deadline_ms, std::int64_t by_ms);
 
+/// The start of the value of a packed entry (packing.h). The fields are as in Collection.
+struct PackedHead {
+  std::uint8_t type;
+  std::uint8_t size;
+  std::uint16_t charged_bytes;
+  std::uint16_t saved_bytes;
+};
+
 /// The header is followed by the deadline and the collection or the pages, if it has them, and then
 /// by the key and any other value.
 class Entry {
@@ -47,10 +56,20 @@ class Entry {
   }
   /// Empty if the entry holds a collection.
   StringValue string() const {
+    if (is_packed()) return {};
     return has_pages_ != 0 ? StringValue{*pages(), value_size_} : StringValue{value()};
   }
-  /// Null if the value is a string.
+  bool is_string() const { return (has_collection_ | is_packed_) == 0; }
+  /// Null if the value is a string, or is packed.
   const Collection* collection() const { return collection_pointer(); }
+  bool is_packed() const { return is_packed_ != 0; }
+  // Precondition of these two: is_packed.
+  PackedHead packed_head() const {
+    PackedHead head{};
+    std::memcpy(&head, text() + key_size_, sizeof head);
+    return head;
+  }
+  std::string_view packed_content() const { return value().substr(sizeof(PackedHead)); }
   /// In the keyspace, the version that WATCH compares. A collection may store any number here.
   std::uint64_t version() const { return std::bit_cast<std::uint64_t>(version_); }
   bool expires() const { return expires_ != 0; }
@@ -67,6 +86,8 @@ class Entry {
   std::int64_t last_deadline_ms() const;
   /// The sizes of key and value, and what its collection is charged.
   std::uint64_t bytes() const;
+  /// As Collection::saved_bytes.
+  std::uint64_t saved_bytes() const;
 
   // Only Tree::own returns an entry that may be changed.
   Collection* collection() { return collection_pointer(); }
@@ -111,7 +132,8 @@ class Entry {
   bool defragment_value(Defragmentation& run);
 
   mutable std::uint32_t owners_ = 1;
-  std::uint32_t key_size_ : 29 = 0;
+  std::uint32_t key_size_ : 28 = 0;
+  std::uint32_t is_packed_ : 1 = 0;
   std::uint32_t has_pages_ : 1 = 0;
   std::uint32_t expires_ : 1 = 0;
   std::uint32_t has_collection_ : 1 = 0;
@@ -119,13 +141,18 @@ class Entry {
   Halves version_{};
 };
 
-/// Shares an entry. Precondition of all that make one: key and value are below 512 MiB.
+/// Shares an entry. Precondition of all that make one: key and value are below 256 MiB.
 class EntryPointer {
  public:
   static EntryPointer make(std::string_view key, std::string_view value = {},
                            std::uint64_t version = 0, std::int64_t deadline_ms = no_deadline);
   static EntryPointer make(std::string_view key, std::unique_ptr<Collection> collection,
                            std::uint64_t version, std::int64_t deadline_ms);
+  /// `value` begins with a PackedHead.
+  static EntryPointer make_packed(std::string_view key, std::string_view value,
+                                  std::uint64_t version, std::int64_t deadline_ms);
+  /// Its key consists of these parts, and it has no value.
+  static EntryPointer join(std::initializer_list<std::string_view> parts);
   /// The value is cut, or padded with zeros, to `size`. A long one gets pages.
   static EntryPointer make_sized(std::string_view key, std::string_view value, std::size_t size,
                                  std::uint64_t version, std::int64_t deadline_ms);

@@ -31,7 +31,8 @@ CommandReply run_object(Call& call) {
   if (entry == nullptr) return {};
   if (what == "refcount") return number_reply(1);
   if (what != "encoding") return error("access times and frequencies of keys are not tracked");
-  return text_reply(holds_collection(entry) ? entry->collection()->encoding() : "raw");
+  if (entry->is_string()) return text_reply("raw");
+  return text_reply(type_of(*entry) == Type::Stream ? "stream" : "btree");
 }
 
 CommandReply run_memory(Call& call) {
@@ -49,7 +50,8 @@ CommandReply run_memory(Call& call) {
     if (*samples < 0) return syntax_error();
   }
   const Entry* const entry = call.keys.find(call.words[2]);
-  return entry == nullptr ? CommandReply{} : number_reply(entry->bytes() + key_charge);
+  return entry == nullptr ? CommandReply{}
+                          : number_reply(call.state.charge_of(*entry) + key_charge);
 }
 
 CommandReply run_time(Call& call) {

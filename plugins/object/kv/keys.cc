@@ -5,6 +5,7 @@
 
 #include "plugins/object/kv/hash/hash.h"
 #include "plugins/object/kv/limits.h"
+#include "plugins/object/kv/packing.h"
 #include "plugins/object/kv/stream/stream.h"
 
 namespace parley::kv {
@@ -66,7 +67,7 @@ std::uint64_t Keys::version_of(std::string_view key) const {
   // the number of versions that can be given out during a WATCH.
   constexpr std::uint64_t expired_field_step = std::uint64_t{1} << 36;
   const std::size_t expired =
-      holds_collection(entry) ? entry->collection()->expired_count(expired_to_ms()) : 0;
+      entry->collection() != nullptr ? entry->collection()->expired_count(expired_to_ms()) : 0;
   return (std::max({entry->version(), state_.swap_version, state_.swap_version_of(database_)}) +
           expired * expired_field_step) &
          INT64_MAX;
@@ -104,7 +105,7 @@ void Keys::put_made(std::string_view key, std::int64_t deadline_ms, Make&& make)
   if (has_expired || !replaces) notify(EventClass::New, "new", key);
   volatile_hashes() += volatile_count(*entry) - (replaces ? volatile_count(*at) : 0);
   replaces ? keys.replace(at, entry) : keys.insert(at, hash, entry);
-  if (was_stream || entry->collection() != nullptr) signal(entry->key());
+  if (was_stream || !entry->is_string()) signal(entry->key());
   moment_.over_ceiling =
       moment_.memory_ceiling != no_memory_quota && state_.memory_used() > moment_.memory_ceiling;
 }
@@ -131,7 +132,7 @@ void Keys::store(std::string_view key, std::unique_ptr<Collection> collection,
                  std::int64_t deadline_ms) {
   if (!keeps_key(*collection)) return static_cast<void>(erase_and_notify(key));
   put_made(key, deadline_ms, [&](std::uint64_t version) {
-    return EntryPointer::make(key, std::move(collection), version, deadline_ms);
+    return make_collection_entry(key, std::move(collection), version, deadline_ms);
   });
 }
 
@@ -139,9 +140,35 @@ Entry* Keys::own(std::string_view key) {
   const std::uint64_t hash = hash_of(key);
   const Tree::Cursor at = tree().lower_bound(hash, key);
   if (!at.is(hash, key) || !is_live(*at)) return nullptr;
+  if (at->is_packed()) {
+    const EntryPointer* const cached = state_.unpacked.find(*at);
+    EntryPointer twin = cached == nullptr ? unpacked_twin(*at) : *cached;
+    state_.unpacked.erase(*at);
+    tree_to_change().replace(at, std::move(twin));
+  }
   Entry& owned = tree_to_change().own(at);
   if (owned.first_deadline_ms() <= expired_to_ms()) remove_expired_fields(owned, SIZE_MAX);
   return &owned;
+}
+
+void Keys::pack(const Entry& owned) {
+  if (!is_packable(owned)) return;
+  EntryPointer packed = packed_twin(owned);
+  state_.unpacked.put(*packed, EntryPointer{owned});
+  tree_to_change().put(hash_of(owned.key()), std::move(packed));
+}
+
+const Entry& Keys::twin_of(const Entry& packed) const {
+  const EntryPointer* const cached = state_.unpacked.find(packed);
+  return cached == nullptr ? *state_.unpacked.put(packed, unpacked_twin(packed)) : **cached;
+}
+
+/// The twins need no budget as long as the quota has room for all of them.
+bool Keys::hold_unpacked(std::string_view key) const {
+  if (!state_.counts_savings() || state_.memory_used() + state_.unpacked_size() <= state_.quota)
+    return true;
+  const Entry* const entry = tree().find(hash_of(key), key);
+  return entry == nullptr || !entry->is_packed() || moment_.meter.hold(entry->bytes() + key_charge);
 }
 
 void Keys::refresh_deadline(const Entry& owned) {
@@ -150,14 +177,14 @@ void Keys::refresh_deadline(const Entry& owned) {
 
 void Keys::remove_expired_fields(Entry& owned, std::size_t count_max) {
   invalidate(owned.key(), {});
-  const std::uint64_t bytes_before = owned.bytes();
+  const auto before = Tree::Size::of(owned);
   auto& hash = static_cast<Hash&>(*owned.collection());
   const std::size_t size_before = hash.size();
   hash.erase_expired(expired_to_ms(), count_max);
   state_.expired.fields += size_before - hash.size();
   volatile_hashes() += volatile_count(owned) - 1;
   refresh_deadline(owned);
-  finish_change(owned, bytes_before);
+  finish_change(owned, before);
   notify(EventClass::Hash, "hexpired", owned.key());
 }
 
@@ -179,9 +206,9 @@ void Keys::notify_expired(const Entry& entry) {
   notify(EventClass::Generic, "del", entry.key());
 }
 
-void Keys::finish_change(Entry& owned, std::uint64_t bytes_before) {
+void Keys::finish_change(Entry& owned, Tree::Size before) {
   note_change(owned.key());
-  tree_to_change().recount(bytes_before, owned);
+  tree_to_change().recount(before, owned);
   owned.set_version(++state_.version);
   if (owned.collection() != nullptr && !keeps_key(*owned.collection())) return remove(owned);
   moment_.over_ceiling |=
@@ -191,9 +218,9 @@ void Keys::finish_change(Entry& owned, std::uint64_t bytes_before) {
 Entry& Keys::resize_string(std::string_view key, std::size_t size) {
   Entry* const entry = own(key);
   if (entry != nullptr) {
-    const std::uint64_t bytes_before = entry->bytes();
+    const auto before = Tree::Size::of(*entry);
     if (entry->resize_value(size)) {
-      finish_change(*entry, bytes_before);
+      finish_change(*entry, before);
       return *entry;
     }
   }
@@ -207,7 +234,7 @@ Entry& Keys::resize_string(std::string_view key, std::size_t size) {
            is_new ? EntryPointer::make_sized(key, {}, size, 0, no_deadline)
                   : EntryPointer::make_sized(key, entry->value(), size, 0, entry->deadline_ms()));
   Entry& made = keys.own(keys.lower_bound(hash, key));
-  finish_change(made, made.bytes());
+  finish_change(made, Tree::Size::of(made));
   if (expired.get() != nullptr) notify_expired(*expired);
   if (is_new) notify(EventClass::New, "new", key);
   return made;
@@ -314,6 +341,7 @@ bool Keys::reclaim_one() {
       Tree& keys = state_.database_to_change(number);
       Entry& owned = keys.own(keys.lower_bound(hash_of(expired->key()), expired->key()));
       in(number).remove_expired_fields(owned, expired_fields_per_key);
+      if (is_packable(owned)) keys.put(hash_of(owned.key()), packed_twin(owned));
     }
     return true;
   }

@@ -21,6 +21,7 @@
 #include "plugins/kit/object/valkey_compatibility.h"
 #include "plugins/object/kv/collection.h"
 #include "plugins/object/kv/deletions.h"
+#include "plugins/object/kv/entry_cache.h"
 #include "plugins/object/kv/events.h"
 #include "plugins/object/kv/limits.h"
 #include "plugins/object/kv/server/audience.h"
@@ -74,14 +75,28 @@ struct State {
   bool mirrors_redis = false;
   /// A private copy that writes an RDB file with BackLengths::Narrow (rdb/format.h).
   bool writes_narrow_listpacks = false;
-  bool writes_for_valkey = false;  ///< The same, and with Valkey's form of field deadlines.
+  bool writes_for_valkey = false;        ///< The same, and with Valkey's form of field deadlines.
+  EntryCache<EntryPointer> unpacked{};   ///< The twins of packed entries. Each command trims it.
+  EntryCache<std::int64_t> estimates{};  ///< Of PFCOUNT.
 
-  /// What counts against the quota. Expired keys count until they are removed.
-  std::uint64_t memory_used() const {
+  /// What the keys would take without packing, which also measures the work of a pass over them.
+  std::uint64_t unpacked_size() const {
     const auto charge = [](const Tree& keys) { return keys.bytes() + key_charge * keys.size(); };
     std::uint64_t used = charge(tree) + charge(scripts);
     for (const Tree& keys : more_databases) used += charge(keys);
     return used;
+  }
+  bool counts_savings() const { return cluster_version >= version_with_packed_charges; }
+  /// What counts against the quota. Expired keys count until they are removed.
+  std::uint64_t memory_used() const {
+    if (!counts_savings()) return unpacked_size();
+    std::uint64_t saved = tree.saved_bytes();
+    for (const Tree& keys : more_databases) saved += keys.saved_bytes();
+    return unpacked_size() - saved;
+  }
+  /// Without key_charge.
+  std::uint64_t charge_of(const Entry& entry) const {
+    return entry.bytes() - (counts_savings() ? entry.saved_bytes() : 0);
   }
   /// What the budgets of commands, scripts and replies follow from. Three sevenths of a third
   /// of a node's memory are at least the whole quota that release 0.2.0 derived for that node.
@@ -97,7 +112,7 @@ struct State {
   Limits limits() const {
     Limits limits = limits_of(cluster_version);
     const std::uint64_t one_value =
-        std::min<std::uint64_t>(memory_used(), large_value_size_max + batch_reply_size);
+        std::min<std::uint64_t>(unpacked_size(), large_value_size_max + batch_reply_size);
     limits.reply_size = std::clamp<std::uint64_t>(std::max(working_memory() / 2, one_value),
                                                   reply_size_max, limits.reply_size);
     return limits;
@@ -196,8 +211,15 @@ class Keys {
     const Entry* const entry = find(key);
     if (entry == nullptr) return {};
     if (type_of(*entry) != T::type_id) return {.wrong_type = true};
-    return {static_cast<const T*>(entry->collection())};
+    return {&value_of<T>(*entry)};
   }
+  /// Valid until the key changes or the command ends. Precondition: it has this type.
+  template <class T>
+  const T& value_of(const Entry& entry) const {
+    return static_cast<const T&>(*(entry.is_packed() ? twin_of(entry) : entry).collection());
+  }
+  /// For a command that opens any number of collections. False if the budget is exceeded.
+  bool hold_unpacked(std::string_view key) const;
   std::size_t count() const;
   /// 0 of a key that is not there; else changed by every change of the key.
   std::uint64_t version_of(std::string_view key) const;
@@ -233,8 +255,8 @@ class Keys {
   bool erase(std::string_view key);
   /// The same, with the notification `del`.
   bool erase_and_notify(std::string_view key);
-  /// Removes the expired fields of a hash.
-  void reclaim_fields(std::string_view key) { own(key); }
+  /// Removes the expired fields of a live hash.
+  void reclaim_fields(std::string_view key) { pack(*own(key)); }
   /// Empties this database.
   void clear();
   void swap_with(std::size_t other_database);
@@ -277,9 +299,12 @@ class Keys {
   void remove_expired_fields(Entry& owned, std::size_t count_max);
   void refresh_deadline(const Entry& owned);
   /// The live entry of the key, which nothing shares any more, without expired fields; null if
-  /// there is none.
+  /// there is none. It is unpacked until the caller passes it to `pack`.
   Entry* own(std::string_view key);
-  void finish_change(Entry& owned, std::uint64_t bytes_before);
+  /// Replaces the entry with its packed twin, if its collection is small.
+  void pack(const Entry& owned);
+  const Entry& twin_of(const Entry& packed) const;
+  void finish_change(Entry& owned, Tree::Size before);
 
   State& state_;
   Moment& moment_;
@@ -299,7 +324,7 @@ class Edit {
       value_ = created_.get();
     } else if (type_of(*entry_) == T::type_id) {
       value_ = static_cast<T*>(entry_->collection());
-      bytes_before_ = entry_->bytes();
+      size_before_ = Tree::Size::of(*entry_);
       deadline_before_ms_ = entry_->first_deadline_ms();
       volatile_before_ = volatile_count(*entry_);
     }
@@ -307,13 +332,17 @@ class Edit {
   Edit(const Edit&) = delete;
   Edit& operator=(const Edit&) = delete;
   ~Edit() {
-    if (wrong_type() || !changed_) return;
+    if (wrong_type() || !changed_) {
+      if (existed()) keys_.pack(*entry_);
+      return;
+    }
     const bool remains = value_->size() > 0 || T::type_id == Type::Stream;
     if (!existed() && !remains) return;
     if (existed()) {
       if (entry_->first_deadline_ms() != deadline_before_ms_) keys_.refresh_deadline(*entry_);
       keys_.volatile_hashes() += volatile_count(*entry_) - volatile_before_;
-      keys_.finish_change(*entry_, bytes_before_);
+      keys_.finish_change(*entry_, size_before_);
+      if (remains) keys_.pack(*entry_);
     } else {
       keys_.store(key_, std::move(created_));
     }
@@ -343,7 +372,7 @@ class Edit {
   std::array<std::string_view, 3> events_;
   std::unique_ptr<T> created_{};
   T* value_ = nullptr;
-  std::uint64_t bytes_before_ = 0;
+  Tree::Size size_before_;
   std::int64_t deadline_before_ms_ = no_deadline;
   std::int32_t volatile_before_ = 0;
   bool changed_ = true;

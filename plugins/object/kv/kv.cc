@@ -60,10 +60,9 @@ void end_provisional_time(State& state, std::int64_t agreed_ms) {
 }
 
 CommandReply summary_of(const Entry& entry) {
-  const Collection* const collection = entry.collection();
-  if (collection == nullptr) return {entry.string().copy()};
-  return {CommandReply::Status{"(" + std::string{name_of(collection->type())} + " of " +
-                               std::to_string(collection->size()) + ")"}};
+  if (entry.is_string()) return {entry.string().copy()};
+  return {CommandReply::Status{"(" + std::string{name_of(type_of(entry))} + " of " +
+                               std::to_string(elements_count(entry)) + ")"}};
 }
 
 /// The first keys of the state with their values, as redis-cli prints a map.

@@ -31,6 +31,8 @@ inline constexpr std::uint32_t version_with_independent_costs = 6;
 inline constexpr std::uint32_t version_with_valkey_data = 6;
 /// From this one on, PARLEY.TRACK leaves an event with its revision.
 inline constexpr std::uint32_t version_with_tracking_marks = 6;
+/// From this one on, the quota does not charge what packing saves (Collection::saved_bytes).
+inline constexpr std::uint32_t version_with_packed_charges = 6;
 
 inline constexpr std::size_t key_size_max = std::size_t{64} << 10;
 inline constexpr std::size_t value_size_max = std::size_t{512} << 10;
@@ -65,6 +67,12 @@ inline constexpr std::uint64_t overshoot_max = std::uint64_t{2} << 20;
 inline constexpr std::uint64_t element_charge = 64;
 /// What a collection is charged on top of its elements.
 inline constexpr std::uint64_t collection_charge = 128;
+/// The same two for packed elements.
+inline constexpr std::uint64_t packed_element_charge = 4;
+inline constexpr std::uint64_t packed_collection_charge = 16;
+/// A larger hash, set or sorted set is not packed. Its charge then jumps by less than 4 KiB.
+inline constexpr std::size_t packed_elements_max = 32;
+inline constexpr std::uint64_t packed_bytes_max = 2048;
 inline constexpr std::size_t databases_count = 16;
 /// Keys that are told of a whole state in words.
 inline constexpr std::size_t described_keys_max = 1'000;

@@ -5,6 +5,7 @@
 
 #include "core/base/codec.h"
 #include "plugins/object/kv/limits.h"
+#include "plugins/object/kv/packing.h"
 #include "plugins/object/kv/quota.h"
 #include "plugins/object/kv/server/database_rules.h"
 #include "plugins/object/kv/stream/stream.h"
@@ -90,8 +91,10 @@ std::uint64_t write_entry(Writer& writer, const Entry& entry, std::uint8_t form,
     writer.text(entry.key());
     if (form >= third_form) writer.u8(static_cast<std::uint8_t>(type_of(entry)));
   }
-  if (const Collection* const collection = entry.collection()) {
-    position = collection->write(writer, position, size);
+  if (entry.is_packed() && position == 0 && entry.packed_content().size() <= size) {
+    writer.raw(view_of(entry.packed_content()));
+  } else if (!entry.is_string()) {
+    position = unpacked_twin(entry)->collection()->write(writer, position, size);
   } else {
     const StringValue value = entry.string();
     if (position == 0) writer.varint(value.size());
@@ -187,7 +190,7 @@ class StateReader {
       value_ = text_of(in_.bytes(is_large_ ? large_value_size_max : value_size_max));
     } else {
       if (is_script) return ImportResult::Malformed;
-      collection = read_collection(type, in_, state_.quota - used_);
+      collection = read_collection(type, in_, {state_.quota - used_, state_.counts_savings()});
       if (!collection) return in_.ok() ? ImportResult::OverQuota : ImportResult::Malformed;
       if (collection->by_deadline() != nullptr && !has_field_expiry_)
         return ImportResult::Malformed;
@@ -206,10 +209,10 @@ class StateReader {
     const std::int64_t deadline_ms =
         deadline == 0 ? no_deadline : static_cast<std::int64_t>(deadline);
     EntryPointer entry =
-        collection  ? EntryPointer::make(key_, std::move(collection), version, deadline_ms)
+        collection  ? make_collection_entry(key_, std::move(collection), version, deadline_ms)
         : is_script ? EntryPointer::make(key_, value_, version)
                     : EntryPointer::make_sized(key_, value_, value_.size(), version, deadline_ms);
-    used_ += entry->bytes() + key_charge;
+    used_ += state_.charge_of(*entry) + key_charge;
     if (used_ > state_.quota) return ImportResult::OverQuota;
     if (!is_script) state_.volatile_hashes[table] += volatile_count(*entry);
     Tree& tree = is_script ? state_.scripts : state_.database_to_change(table);
@@ -366,8 +369,7 @@ UnsortedExport::UnsortedExport(bool has_types, const ConvertibleObject::TakePart
 
 bool UnsortedExport::write_table(const State& state, std::size_t table) {
   for (Tree::Cursor at = table_of(state, table).begin(); at; at.next()) {
-    const bool is_plain =
-        table == 0 && at->collection() == nullptr && at->string().size() <= value_size_max;
+    const bool is_plain = table == 0 && at->is_string() && at->string().size() <= value_size_max;
     if (form_ == first_form && !is_plain) return false;
     std::string order(1, static_cast<char>(table));
     for (int shift = 56; shift >= 0; shift -= 8) order += static_cast<char>(at.order() >> shift);

@@ -31,10 +31,10 @@ struct Tree::Algorithms {
   static std::span<Slot> slots(Node* node) { return {node->items<Slot>(), node->count}; }
   static std::span<Child> children(Node* node) { return {node->items<Child>(), node->count}; }
 
-  static Node* allocate(std::size_t height, std::size_t capacity) {
+  static Node* allocate(std::size_t height, std::size_t capacity, bool is_weighted) {
     void* const memory = ::operator new(sizeof(Node) + capacity * item_size(height));
-    return new (memory)
-        Node{1, static_cast<std::uint8_t>(height), 0, static_cast<std::uint8_t>(capacity)};
+    return new (memory) Node{1, static_cast<std::uint8_t>(height), 0,
+                             static_cast<std::uint8_t>(capacity), is_weighted};
   }
 
   static void release(Node* node) noexcept {
@@ -62,7 +62,7 @@ struct Tree::Algorithms {
   static Node* own(Child& child) {
     Node* const shared = child.node;
     if (shared->owners == 1) return shared;
-    Node* const copy = allocate(shared->height, shared->capacity);
+    Node* const copy = allocate(shared->height, shared->capacity, shared->is_weighted);
     append_items(copy, shared, 0);
     if (copy->height == 0) {
       for (const Slot& slot : slots(copy)) ++slot.entry->owners_;
@@ -77,18 +77,22 @@ struct Tree::Algorithms {
 
   /// Precondition: the node has one owner.
   static void set_capacity(Child& child, std::size_t capacity) {
-    Node* const resized = allocate(child.node->height, capacity);
+    Node* const resized = allocate(child.node->height, capacity, child.node->is_weighted);
     append_items(resized, child.node, 0);
     ::operator delete(std::exchange(child.node, resized));
   }
 
   /// Copies bytes on purpose. GCC 12 merges the loads of Slot::order and Child::order, which have
   /// the same address, and then moves the merged load ahead of a store to the other type.
-  static std::uint64_t first_order(Node* node) {
+  static std::uint64_t order_of(Node* node) {
     static_assert(offsetof(Slot, order) == 0 && offsetof(Child, order) == 0);
-    std::uint64_t order = 0;
-    std::memcpy(&order, node->items<char>(), sizeof(order));
-    return order;
+    std::uint64_t sum = 0;
+    for (std::size_t index = node->is_weighted ? node->count : 1; index-- > 0;) {
+      std::uint64_t order = 0;
+      std::memcpy(&order, node->items<char>() + index * item_size(node->height), sizeof(order));
+      sum += order;
+    }
+    return sum;
   }
 
   static std::int64_t first_deadline(Node* node) {
@@ -102,7 +106,7 @@ struct Tree::Algorithms {
   }
 
   static Child summarize(Node* node, bool has_deadlines) {
-    Child child{first_order(node), node, node->count,
+    Child child{order_of(node), node, node->count,
                 has_deadlines ? first_deadline(node) : no_deadline};
     if (node->height == 0) return child;
     child.size = 0;
@@ -144,11 +148,11 @@ struct Tree::Algorithms {
     Node* const left = child.node;
     if (left->count < width) {
       insert_item(left, index, item);
-      child.order = first_order(left);
+      child.order = order_of(left);
       return std::nullopt;
     }
     const std::size_t kept = edge == Edge::Back ? width : edge == Edge::Front ? index : width / 2;
-    Node* const right = allocate(left->height, width);
+    Node* const right = allocate(left->height, width, left->is_weighted);
     append_items(right, left, kept);
     left->count = static_cast<std::uint8_t>(kept);
     if (index <= kept && kept < width) {
@@ -169,7 +173,7 @@ struct Tree::Algorithms {
     if (node->height == 0) return add(child, index, slot, edge);
     const std::optional<Child> split = insert(children(node)[index], at, slot, edge);
     if (split) return add(child, index + 1, *split, edge);
-    child.order = first_order(node);
+    child.order = order_of(node);
     return std::nullopt;
   }
 
@@ -194,6 +198,7 @@ struct Tree::Algorithms {
     if (std::size_t{left.node->count} + right.node->count > merged) return false;
     Node* const into = own(left);
     append_items(into, own(right), 0);
+    left.order = order_of(into);
     left.size += right.size;
     left.first_deadline_ms = std::min(left.first_deadline_ms, right.first_deadline_ms);
     ::operator delete(right.node);
@@ -223,7 +228,7 @@ struct Tree::Algorithms {
       rebalance(node, index);
     }
     if (--child.size == 0) return;
-    child.order = first_order(node);
+    child.order = order_of(node);
     forget_deadline(child, deadline_ms);
   }
 
@@ -349,13 +354,17 @@ bool Tree::Cursor::previous() {
 void Tree::Totals::add(const Entry& entry) {
   bytes += entry.bytes();
   expiring += entry.expires() ? 1 : 0;
-  collections += entry.collection() != nullptr ? 1 : 0;
+  if (entry.is_string()) return;
+  saved_bytes += entry.saved_bytes();
+  ++collections;
 }
 
 void Tree::Totals::subtract(const Entry& entry) {
   bytes -= entry.bytes();
   expiring -= entry.expires() ? 1 : 0;
-  collections -= entry.collection() != nullptr ? 1 : 0;
+  if (entry.is_string()) return;
+  saved_bytes -= entry.saved_bytes();
+  --collections;
 }
 
 void Tree::release() const noexcept {
@@ -474,14 +483,14 @@ bool Tree::append_sorted(std::uint64_t order, EntryPointer entry) {
 
 void Tree::insert(const Cursor& before, std::uint64_t order, EntryPointer entry) {
   const Algorithms::Edge edge = Algorithms::edge_of(before);
-  if (empty()) root_.node = Algorithms::allocate(0, Algorithms::capacity_min);
+  if (empty()) root_.node = Algorithms::allocate(0, Algorithms::capacity_min, false);
   totals_.add(*entry);
   const Slot slot{order, std::exchange(entry.entry_, nullptr)};
   const std::optional<Child> split = Algorithms::insert(root_, before, slot, edge);
   if (!split) return;
   const std::size_t height = std::size_t{root_.node->height} + 1;
   PARLEY_ASSERT(height < depth_max);
-  Node* const root = Algorithms::allocate(height, Algorithms::width);
+  Node* const root = Algorithms::allocate(height, Algorithms::width, root_.node->is_weighted);
   Algorithms::insert_item(root, 0, root_);
   Algorithms::insert_item(root, 1, *split);
   root_ = Algorithms::summarize(root, true);

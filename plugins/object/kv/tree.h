@@ -6,9 +6,12 @@
 //
 // Each entry has a 64-bit `order`, such as the hash of its key, which nodes hold inline, so a
 // search reads an entry only when the orders are equal. The functions that take a key need the
-// tree to be sorted by (order, key). A list uses only positions. Every node knows how many entries
+// tree to be sorted by (order, key). Every node knows how many entries
 // are below it and the first of their deadlines. All operations take logarithmic time, also for
 // keys whose hashes were chosen to collide.
+//
+// In a weighted tree, the order of an entry is its weight, and that of a Child the sum of the
+// weights below it. Such a tree is not searched by key.
 #pragma once
 
 #include <array>
@@ -36,6 +39,7 @@ class Tree {
     std::uint8_t height;  ///< 0: a leaf.
     std::uint8_t count;
     std::uint8_t capacity;
+    bool is_weighted;
 
     template <class Item>
     Item* items() {
@@ -66,6 +70,7 @@ class Tree {
     }
     /// The number of entries before this position.
     std::size_t rank() const;
+    std::size_t weight_before() const;
     /// Precondition: it is not at the end.
     void next() {
       if (++slots_[0] == nodes_[0]->count) next_leaf();
@@ -102,6 +107,7 @@ class Tree {
   bool empty() const { return root_.size == 0; }
   /// The sum of Entry::bytes.
   std::uint64_t bytes() const { return totals_.bytes; }
+  std::uint64_t saved_bytes() const { return totals_.saved_bytes; }
   /// How many entries have a deadline, and how many hold a collection.
   std::size_t expiring_count() const { return totals_.expiring; }
   std::size_t collections_count() const { return totals_.collections; }
@@ -127,7 +133,7 @@ class Tree {
 
   /// Inserts before the cursor.
   void insert(const Cursor& before, std::uint64_t order, EntryPointer entry);
-  /// The position keeps its order.
+  /// The position keeps its order, and the cursor stays valid for `own`.
   void replace(const Cursor& at, EntryPointer entry);
   void erase(const Cursor& at);
   /// Precondition: the entries exist.
@@ -136,11 +142,27 @@ class Tree {
   /// tree may only be copied, destroyed, or read by position from that index on.
   void discard_before(std::size_t index);
   /// The entry, copied first if anything else shares it. The caller may change it until the tree
-  /// is copied, and reports a change of Entry::bytes with `recount`.
+  /// is copied, and reports a change of its Size with `recount`.
   Entry& own(const Cursor& at);
-  void recount(std::uint64_t bytes_before, const Entry& owned) {
-    totals_.bytes += owned.bytes() - bytes_before;
+  struct Size {
+    std::uint64_t bytes = 0;
+    std::uint64_t saved_bytes = 0;
+
+    static Size of(const Entry& entry) { return {entry.bytes(), entry.saved_bytes()}; }
+  };
+  void recount(Size before, const Entry& owned) {
+    totals_.bytes += owned.bytes() - before.bytes;
+    totals_.saved_bytes += owned.saved_bytes() - before.saved_bytes;
   }
+
+  /// A weighted tree with this entry. It is weighted until it becomes empty.
+  static Tree weighted(std::size_t weight, EntryPointer entry);
+  std::size_t weight() const { return root_.order; }
+  /// The entry that covers the position, or else the last. The position becomes relative to it.
+  Cursor at_weight(std::size_t& position) const;
+  /// The last entry that passes the test, or else the first. Precondition: such entries come first.
+  Cursor last_where(const std::function<bool(const Entry&)>& holds) const;
+  void replace(const Cursor& at, std::size_t weight, EntryPointer entry);
 
   /// Finds an entry in a second tree that holds the same entries.
   using Twin = std::function<Cursor(const Entry&)>;
@@ -159,6 +181,7 @@ class Tree {
  private:
   struct Totals {
     std::uint64_t bytes = 0;
+    std::uint64_t saved_bytes = 0;
     std::uint32_t expiring = 0;
     std::uint32_t collections = 0;
 
@@ -166,6 +189,8 @@ class Tree {
     void subtract(const Entry& entry);
   };
 
+  template <class Choose>
+  Cursor descend(const Choose& choose) const;
   void release() const noexcept;
   /// Precondition: the node has one owner.
   static void reallocate(Child& child);

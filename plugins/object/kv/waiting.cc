@@ -74,7 +74,7 @@ std::size_t elements_for(std::string_view wanted, const Entry* entry) {
   if (entry == nullptr || wanted.empty()) return 0;
   if (wanted[0] == wants_list || wanted[0] == wants_sorted_set) {
     const Type type = wanted[0] == wants_list ? Type::List : Type::SortedSet;
-    return type_of(*entry) == type ? entry->collection()->size() : 0;
+    return type_of(*entry) == type ? elements_count(*entry) : 0;
   }
   return type_of(*entry) == Type::Stream ? unread_items(wanted, *entry).size() : 0;
 }
@@ -106,7 +106,7 @@ std::optional<Waits::Hold> current_hold(const State& state, const DatabaseKey& k
 Waits::Accepts deprived_waits(const State& before, const State& after, const DatabaseKey& key,
                               std::int64_t now_ms) {
   const Entry* const had = entry_at(before, key, now_ms);
-  if (had == nullptr || had->collection() == nullptr) return {};
+  if (!holds_collection(had)) return {};
   const Entry* has = entry_at(after, key, now_ms);
   // A new deadline could remove the key before the client is served.
   if (has != nullptr && has->deadline_ms() < std::min(had->deadline_ms(), now_ms + hold_ms_max)) {
@@ -114,7 +114,7 @@ Waits::Accepts deprived_waits(const State& before, const State& after, const Dat
   }
   // A push deprives no client.
   if (has != nullptr && type_of(*has) == type_of(*had) && type_of(*had) != Type::Stream &&
-      has->collection()->size() >= had->collection()->size()) {
+      elements_count(*has) >= elements_count(*had)) {
     return {};
   }
   const auto has_fewer = [had, has](const Waits::Wait& wait) {

@@ -21,6 +21,17 @@ CommandReply with_field(Call& call, Reply&& reply) {
   return hash.wrong_type ? wrong_type() : reply(field_of(call, hash, call.words[2]));
 }
 
+using Value = std::optional<std::string_view>;
+
+/// The same for a command that needs only the field's value.
+template <class Reply>
+CommandReply with_value(Call& call, Reply&& reply) {
+  const Entry* const entry = call.keys.find(call.words[1]);
+  if (entry == nullptr) return reply(Value{});
+  if (type_of(*entry) != Type::Hash) return wrong_type();
+  return reply(Hash::value_in(*entry, call.words[2], call.keys.expired_to_ms()));
+}
+
 /// Precondition: the command's key is absent or holds a hash.
 /// The field keeps the deadline of `old`, which is null for a new field.
 void put_field(Call& call, const Entry* old, std::string_view value, std::string_view event) {
@@ -117,20 +128,16 @@ CommandReply run_hincrbyfloat(Call& call) {
 }
 
 CommandReply run_hget(Call& call) {
-  return with_field(call, [&](const Entry* field) {
-    return field == nullptr ? CommandReply{} : element_reply(call, field->value());
-  });
+  return with_value(
+      call, [&](Value value) { return value ? element_reply(call, *value) : CommandReply{}; });
 }
 
 CommandReply run_hexists(Call& call) {
-  return with_field(call,
-                    [](const Entry* field) { return number_reply(field == nullptr ? 0 : 1); });
+  return with_value(call, [](Value value) { return number_reply(value ? 1 : 0); });
 }
 
 CommandReply run_hstrlen(Call& call) {
-  return with_field(call, [](const Entry* field) {
-    return number_reply(field == nullptr ? 0 : field->value().size());
-  });
+  return with_value(call, [](Value value) { return number_reply(value.value_or("").size()); });
 }
 
 CommandReply run_hmget(Call& call) {

@@ -22,7 +22,7 @@ Hash::Hash(const Hash& other)
       next_sequence_(other.next_sequence_) {}
 
 // A leading 0, which is no valid next sequence number, announces a deadline for each field.
-std::unique_ptr<Hash> Hash::read(PartReader& in, std::uint64_t charge_max) {
+std::unique_ptr<Hash> Hash::read(PartReader& in, ChargeLimit charge_max) {
   std::uint64_t next_sequence = in.varint();
   const bool has_deadlines = next_sequence == 0;
   if (has_deadlines) next_sequence = in.varint();
@@ -53,6 +53,28 @@ std::uint64_t Hash::write(Writer& out, std::uint64_t position, std::size_t size)
     out.text(entry.key());
     out.text(entry.value());
   });
+}
+
+std::optional<std::string_view> Hash::value_in(const Entry& key, std::string_view field,
+                                               std::int64_t now_ms) {
+  if (!key.is_packed()) {
+    const Entry* const found = static_cast<const Hash*>(key.collection())->find_live(field, now_ms);
+    return found == nullptr ? std::nullopt : std::optional{found->value()};
+  }
+  Reader in{view_of(key.packed_content())};
+  in.varint();
+  for (std::uint64_t left = in.varint(); left > 0; --left) {
+    in.varint();
+    const bool is_found = in.text() == field;
+    const std::string_view value = in.text();
+    if (is_found) return value;
+  }
+  return std::nullopt;
+}
+
+std::uint64_t Hash::saved_bytes() const {
+  const auto sequence_size = static_cast<std::uint64_t>(std::bit_width(next_sequence_)) / 7 + 1;
+  return by_deadline_ || next_sequence_ > INT64_MAX ? 0 : saved_by_packing(fields_, sequence_size);
 }
 
 bool Hash::defragment(Defragmentation& run) {

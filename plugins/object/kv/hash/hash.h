@@ -6,6 +6,7 @@
 // skip them.
 #pragma once
 
+#include <optional>
 #include <vector>
 
 #include "plugins/object/kv/collection.h"
@@ -22,8 +23,11 @@ class Hash final : public Collection {
   Hash(const Hash& other);
   Hash& operator=(const Hash&) = delete;
 
+  /// The value of a live field of the key's hash, without unpacking it. The key must hold a hash.
+  static std::optional<std::string_view> value_in(const Entry& key, std::string_view field,
+                                                  std::int64_t now_ms);
   /// See read_collection.
-  static std::unique_ptr<Hash> read(PartReader& in, std::uint64_t charge_max);
+  static std::unique_ptr<Hash> read(PartReader& in, ChargeLimit charge_max);
 
   Type type() const override { return type_id; }
   std::unique_ptr<Collection> clone() const override { return std::make_unique<Hash>(*this); }
@@ -31,7 +35,7 @@ class Hash final : public Collection {
   std::uint64_t charged_bytes() const override {
     return collection_charge + charge_of(fields_) + element_charge * fields_.expiring_count();
   }
-  std::string_view encoding() const override { return "btree"; }
+  std::uint64_t saved_bytes() const override;
   std::uint64_t write(Writer& out, std::uint64_t position, std::size_t size) const override;
   bool defragment(Defragmentation& run) override;
   const Tree* by_deadline() const override { return by_deadline_.get(); }

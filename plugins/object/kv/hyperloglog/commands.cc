@@ -20,13 +20,14 @@ Refusal find_sketch(const Call& call, std::string_view key, std::string_view& te
       CommandReply::Failure{"WRONGTYPE Key is not a valid HyperLogLog string value."}};
 }
 
-Refusal merge_sketches(Call& call, Words keys, Sketch& sketch) {
+/// Without a sketch, it only charges the meter.
+Refusal merge_sketches(Call& call, Words keys, Sketch* sketch) {
   if (!call.meter.spend(cost::of_bytes(registers_count))) return over_budget(call.meter);
   for (const std::string_view key : keys) {
     std::string_view text;
     if (Refusal refusal = find_sketch(call, key, text)) return refusal;
     if (!call.meter.spend(cost::of_parsing(text.size()))) return over_budget(call.meter);
-    if (!text.empty() && !sketch.merge(text))
+    if (!text.empty() && sketch != nullptr && !sketch->merge(text))
       return CommandReply{CommandReply::Failure{"INVALIDOBJ Corrupted HLL object detected"}};
   }
   return std::nullopt;
@@ -53,7 +54,7 @@ CommandReply run_pfadd(Call& call) {
     if (changed) store_sketch(call, text);
   } else {
     Sketch sketch;
-    if (Refusal refusal = merge_sketches(call, call.words.subspan(1, 1), sketch)) return *refusal;
+    if (Refusal refusal = merge_sketches(call, call.words.subspan(1, 1), &sketch)) return *refusal;
     for (const std::string_view element : elements)
       changed |= sketch.observe(Observation::of(element));
     if (changed) store_sketch(call, sketch.encode());
@@ -62,14 +63,22 @@ CommandReply run_pfadd(Call& call) {
 }
 
 CommandReply run_pfcount(Call& call) {
+  const std::string_view key = call.words[1];
+  const Entry* entry = call.words.size() == 2 ? call.keys.tree().find(hash_of(key), key) : nullptr;
+  if (entry != nullptr && entry->deadline_ms() <= call.keys.expired_to_ms()) entry = nullptr;
+  if (holds_collection(entry)) entry = nullptr;
+  EntryCache<std::int64_t>& estimates = call.state.estimates;
+  estimates.trim();
+  if (const std::int64_t* const known = entry == nullptr ? nullptr : estimates.find(*entry))
+    return merge_sketches(call, call.words.subspan(1), nullptr).value_or(CommandReply{*known});
   Sketch sketch;
-  if (Refusal refusal = merge_sketches(call, call.words.subspan(1), sketch)) return *refusal;
-  return {sketch.estimate()};
+  if (Refusal refusal = merge_sketches(call, call.words.subspan(1), &sketch)) return *refusal;
+  return {entry == nullptr ? sketch.estimate() : estimates.put(*entry, sketch.estimate())};
 }
 
 CommandReply run_pfmerge(Call& call) {
   Sketch sketch;
-  if (Refusal refusal = merge_sketches(call, call.words.subspan(1), sketch)) return *refusal;
+  if (Refusal refusal = merge_sketches(call, call.words.subspan(1), &sketch)) return *refusal;
   store_sketch(call, sketch.encode());
   return ok_reply();
 }

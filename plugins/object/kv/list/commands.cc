@@ -33,7 +33,7 @@ CommandReply push(Call& call, End end, bool creates) {
   if (list.wrong_type()) return wrong_type();
   if (!creates && !list.existed()) return number_reply(0);
   for (const std::string_view element : call.words.subspan(2)) {
-    list->insert(index_beyond(*list, end), EntryPointer::make(element));
+    list->insert(index_beyond(*list, end), element);
   }
   return number_reply(list->size());
 }
@@ -43,8 +43,9 @@ CommandReply take(Call& call, std::string_view key, const List& list, End end,
                   std::optional<std::size_t> count) {
   const IndexRange range = range_at_end(end == End::Left, count.value_or(1), list.size());
   CommandReply reply =
-      count ? elements_reply(call, elements_of(call.meter, list.tree(), range, end == End::Right))
-            : element_reply(call, list.tree().at(range.first)->key());
+      count
+          ? elements_reply(call, elements_of(call.meter, list.elements(), range, end == End::Right))
+          : element_reply(call, list.elements().at(range.first)->key());
   if (!is_failure(reply) && range.count > 0) {
     call.keys.edit<List>(key, pop_event(end))->erase(range.first, range.count);
   }
@@ -87,15 +88,14 @@ CommandReply move_element(Call& call, End from, End to) {
   if (found.value == nullptr) return {};
   if (call.keys.find_as<List>(target_key).wrong_type) return wrong_type();
   const std::size_t index = from == End::Left ? 0 : found.value->size() - 1;
-  const EntryPointer element{*found.value->tree().at(index)};
-  CommandReply reply = element_reply(call, element->key());
+  CommandReply reply = element_reply(call, found.value->elements().at(index)->key());
   if (is_failure(reply)) return reply;
   // A rotation is one change, so that a list of one element keeps its deadline.
   const bool rotates = source_key == target_key;
   if (!rotates) call.keys.edit<List>(source_key, pop_event(from))->erase(index, 1);
   Edit<List> target = call.keys.edit<List>(target_key, rotates ? pop_event(from) : "");
   if (rotates) target->erase(index, 1);
-  target->insert(index_beyond(*target, to), element);
+  target->insert(index_beyond(*target, to), std::get<std::string>(reply.value));
   target.also_notify(push_event(to));
   return reply;
 }
@@ -113,7 +113,7 @@ struct Search {
 std::vector<std::size_t> find_matches(Meter& meter, const List& list, Search search) {
   std::vector<std::size_t> indexes;
   const std::size_t last = list.size() - 1;
-  Tree::Cursor at = list.tree().at(search.backwards ? last : 0);
+  Sequence::Cursor at = list.elements().at(search.backwards ? last : 0);
   for (std::size_t compared = 0;; ++compared) {
     if (!meter.spend(1 + cost::of_bytes(std::min(at->key().size(), search.element.size()))))
       return {};
@@ -127,7 +127,7 @@ std::vector<std::size_t> find_matches(Meter& meter, const List& list, Search sea
       }
     }
     if (compared == last || compared + 1 == search.compared_max) return indexes;
-    search.backwards ? static_cast<void>(at.previous()) : at.next();
+    search.backwards ? at.previous() : at.next();
   }
 }
 
@@ -230,7 +230,8 @@ CommandReply run_lindex(Call& call) {
   const std::optional<std::int64_t> index = parse_integer(call.words[2]);
   if (!index) return not_an_integer();
   const std::optional<std::size_t> position = position_of(*index, *list.value);
-  return position ? element_reply(call, list.value->tree().at(*position)->key()) : CommandReply{};
+  return position ? element_reply(call, list.value->elements().at(*position)->key())
+                  : CommandReply{};
 }
 
 CommandReply run_lset(Call& call) {
@@ -247,7 +248,7 @@ CommandReply run_lset(Call& call) {
 CommandReply run_lrange(Call& call) {
   return with_range(call, [&](const List* list, IndexRange range) {
     return elements_reply(
-        call, list == nullptr ? Elements{} : elements_of(call.meter, list->tree(), range));
+        call, list == nullptr ? Records{} : elements_of(call.meter, list->elements(), range));
   });
 }
 
@@ -271,7 +272,7 @@ CommandReply run_linsert(Call& call) {
       find_matches(call.meter, *found.value, {.element = call.words[3], .matches_max = 1});
   if (pivot.empty()) return {std::int64_t{-1}};
   Edit<List> list = call.keys.edit<List>(call.words[1], call.name);
-  list->insert(pivot.front() + (after ? 1 : 0), EntryPointer::make(call.words[4]));
+  list->insert(pivot.front() + (after ? 1 : 0), call.words[4]);
   return number_reply(list->size());
 }
 

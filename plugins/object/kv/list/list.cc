@@ -5,16 +5,20 @@
 
 namespace parley::kv {
 
-std::unique_ptr<List> List::read(PartReader& in, std::uint64_t charge_max) {
+std::unique_ptr<List> List::read(PartReader& in, ChargeLimit charge_max) {
   return read_elements<List>(in, charge_max, [&](List& list) {
     list.push_back(read_element_text(in));
     return true;
   });
 }
 
+std::uint64_t List::saved_bytes() const {
+  return charged_bytes() - collection_charge - elements_.charge();
+}
+
 std::uint64_t List::write(Writer& out, std::uint64_t position, std::size_t size) const {
   return write_elements(elements_, out, position, size,
-                        [&](const Entry& entry) { out.text(entry.key()); });
+                        [&](Record element) { out.text(element.key()); });
 }
 
 }  // namespace parley::kv

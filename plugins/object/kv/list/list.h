@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A Redis list: a tree that is used only by position, so access by index takes logarithmic time.
-// An element is the key of its entry. Every function that takes an index requires a valid one.
+// A Redis list: a Sequence with a record for each element. Every function that takes an index
+// requires a valid one.
 #pragma once
 
 #include "plugins/object/kv/collection.h"
+#include "plugins/object/kv/sequence.h"
 
 namespace parley::kv {
 
@@ -13,30 +14,31 @@ class List final : public Collection {
   static constexpr Type type_id = Type::List;
 
   /// See read_collection.
-  static std::unique_ptr<List> read(PartReader& in, std::uint64_t charge_max);
+  static std::unique_ptr<List> read(PartReader& in, ChargeLimit charge_max);
 
   Type type() const override { return type_id; }
   std::unique_ptr<Collection> clone() const override { return std::make_unique<List>(*this); }
   std::size_t size() const override { return elements_.size(); }
-  std::uint64_t charged_bytes() const override { return collection_charge + charge_of(elements_); }
-  std::string_view encoding() const override { return "btree"; }
+  std::uint64_t charged_bytes() const override {
+    return collection_charge + elements_.bytes() + element_charge * size();
+  }
+  std::uint64_t saved_bytes() const override;
   std::uint64_t write(Writer& out, std::uint64_t position, std::size_t size) const override;
-  bool defragment(Defragmentation& run) override { return run.visit(0, elements_); }
+  bool defragment(Defragmentation& run) override { return elements_.defragment(run); }
 
-  const Tree& tree() const { return elements_; }
+  const Sequence& elements() const { return elements_; }
 
   /// Inserts before the index, which may be size().
-  void insert(std::size_t index, EntryPointer element) {
-    elements_.insert(elements_.at(index), 0, std::move(element));
-  }
-  void push_back(std::string_view element) { insert(size(), EntryPointer::make(element)); }
+  void insert(std::size_t index, std::string_view element) { elements_.insert(index, element); }
+  void push_back(std::string_view element) { insert(size(), element); }
   void replace(std::size_t index, std::string_view element) {
-    elements_.replace(elements_.at(index), EntryPointer::make(element));
+    erase(index, 1);
+    insert(index, element);
   }
-  void erase(std::size_t first, std::size_t count) { elements_.erase_range(first, count); }
+  void erase(std::size_t first, std::size_t count) { elements_.erase(first, count); }
 
  private:
-  Tree elements_;
+  Sequence elements_;
 };
 
 }  // namespace parley::kv

@@ -66,13 +66,15 @@ CommandReply restore_payload(Call& call, ByteView body, const ValueRules& rules,
   const std::string_view key = call.words[1];
   // The value that is replaced makes room.
   const Entry* const old = call.keys.find(key);
-  const std::uint64_t others = call.state.memory_used() - (old == nullptr ? 0 : old->bytes());
+  const std::uint64_t others =
+      call.state.memory_used() - (old == nullptr ? 0 : call.state.charge_of(*old));
   const std::uint64_t room = std::max(call.state.quota, call.state.memory_used()) - others;
   Input in{body, &call.meter};
   // Below that version, the leader has converted the others (wide_payloads.h).
   if (call.state.cluster_version < version_with_valkey_data) in.assume_wide_back_lengths();
   const auto encoding = static_cast<Encoding>(in.byte());
-  Value value = read_value(in, encoding, std::min(room, restored_charge_max), rules);
+  Value value = read_value(
+      in, encoding, {std::min(room, restored_charge_max), call.state.counts_savings()}, rules);
   if (value.had_idempotent_ids && !call.state.mirrors_redis)
     in.fail(Fault::Kind::Unsupported, "the stream has IDs of XADD IDMP, which would be lost");
   if (in.remaining() > 0) in.damaged("more data follows the value");
@@ -110,7 +112,7 @@ CommandReply run_dump(Call& call) {
   Output out{payload, call.moment.like_valkey ? BackLengths::Narrow : BackLengths::Wide};
   const Encoding encoding = encoding_of(*entry, call.moment.like_valkey);
   out.encoding(encoding);
-  if (entry->collection() == nullptr) {
+  if (entry->is_string()) {
     out.string_value(entry->string());
   } else {
     const std::unique_ptr<ValueWriter> writer = collection_writer(*entry, encoding);

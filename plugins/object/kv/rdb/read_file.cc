@@ -212,7 +212,9 @@ class FileReader {
     const std::string_view key = in_.string(buffer_, key_size_max, "a key");
     if (!in_.ok()) return;
     const std::uint64_t used = state_.memory_used();
-    Value value = read_value(in_, encoding, state_.quota - std::min(state_.quota, used), rules_);
+    Value value =
+        read_value(in_, encoding,
+                   {state_.quota - std::min(state_.quota, used), state_.counts_savings()}, rules_);
     if (in_.ok()) {
       const std::int64_t deadline_ms = std::exchange(deadline_ms_, no_deadline);
       if (value.had_idempotent_ids && idempotent_count_++ == 0) idempotent_key_ = quoted_text(key);

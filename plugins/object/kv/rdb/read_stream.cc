@@ -15,7 +15,7 @@ using streams::Id;
 
 class StreamReader {
  public:
-  StreamReader(Input& in, Encoding encoding, std::uint64_t charge_max, bool has_active_times)
+  StreamReader(Input& in, Encoding encoding, ChargeLimit charge_max, bool has_active_times)
       : in_(in),
         encoding_(encoding),
         charge_max_(charge_max),
@@ -195,7 +195,7 @@ class StreamReader {
 
   Input& in_;
   Encoding encoding_;
-  std::uint64_t charge_max_;
+  ChargeLimit charge_max_;
   bool has_active_times_;
   std::unique_ptr<streams::Stream> stream_ = std::make_unique<streams::Stream>();
   std::string buffer_;
@@ -204,7 +204,7 @@ class StreamReader {
 
 }  // namespace
 
-Value read_stream(Input& in, Encoding encoding, std::uint64_t charge_max, const ValueRules& rules) {
+Value read_stream(Input& in, Encoding encoding, ChargeLimit charge_max, const ValueRules& rules) {
   return StreamReader{in, encoding, charge_max, rules.has_active_times}.read();
 }
 

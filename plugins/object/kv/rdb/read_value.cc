@@ -30,7 +30,7 @@ class PlainInput {
 
 class CollectionReader {
  public:
-  CollectionReader(Input& in, Encoding encoding, std::uint64_t charge_max)
+  CollectionReader(Input& in, Encoding encoding, ChargeLimit charge_max)
       : in_(in), encoding_(encoding), charge_max_(charge_max) {}
 
   template <class T>
@@ -164,7 +164,7 @@ class CollectionReader {
 
   Input& in_;
   Encoding encoding_;
-  std::uint64_t charge_max_;
+  ChargeLimit charge_max_;
   std::string first_;  ///< The field or member of a pair.
 };
 
@@ -184,7 +184,7 @@ void refuse_encoding(Input& in, Encoding encoding) {
 }
 
 /// Reads the encodings that cluster version 5 has added.
-Value read_later_value(Input& in, Encoding encoding, std::uint64_t charge_max,
+Value read_later_value(Input& in, Encoding encoding, ChargeLimit charge_max,
                        const ValueRules& rules) {
   CollectionReader reader{in, encoding, charge_max};
   const bool is_known =
@@ -215,12 +215,12 @@ Value read_later_value(Input& in, Encoding encoding, std::uint64_t charge_max,
 
 }  // namespace
 
-bool within_charge(Input& in, const Collection& collection, std::uint64_t charge_max) {
-  if (collection.charged_bytes() > charge_max) in.fail(Fault::Kind::TooLarge, {});
+bool within_charge(Input& in, const Collection& collection, ChargeLimit charge_max) {
+  if (charge_max.is_exceeded_by(collection)) in.fail(Fault::Kind::TooLarge, {});
   return in.charge(cost::lookup);
 }
 
-Value read_value(Input& in, Encoding encoding, std::uint64_t charge_max, const ValueRules& rules) {
+Value read_value(Input& in, Encoding encoding, ChargeLimit charge_max, const ValueRules& rules) {
   CollectionReader reader{in, encoding, charge_max};
   switch (encoding) {
     case Encoding::String: {

@@ -35,10 +35,10 @@ struct ValueRules {
 
 /// The result is meaningless if the input has failed. A collection that is charged more than
 /// `charge_max` fails it.
-Value read_value(Input& in, Encoding encoding, std::uint64_t charge_max, const ValueRules& rules);
-Value read_stream(Input& in, Encoding encoding, std::uint64_t charge_max, const ValueRules& rules);
+Value read_value(Input& in, Encoding encoding, ChargeLimit charge_max, const ValueRules& rules);
+Value read_stream(Input& in, Encoding encoding, ChargeLimit charge_max, const ValueRules& rules);
 /// Whether reading may go on: the input has not failed, and the collection is not too large.
-bool within_charge(Input& in, const Collection& collection, std::uint64_t charge_max);
+bool within_charge(Input& in, const Collection& collection, ChargeLimit charge_max);
 
 /// Writes one value in parts. The entry must outlive it, and must not change.
 class ValueWriter {

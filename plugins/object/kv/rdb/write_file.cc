@@ -92,7 +92,7 @@ class FileWriter final : public ForeignFileWriter {
     const Encoding encoding = encoding_of(entry, state_.writes_for_valkey);
     out.encoding(encoding);
     out.string(entry.key());
-    if (entry.collection() == nullptr) return out.string_value(entry.string());
+    if (entry.is_string()) return out.string_value(entry.string());
     key_ = entry.key();
     value_ = collection_writer(entry, encoding);
   }

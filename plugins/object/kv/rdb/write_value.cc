@@ -5,6 +5,7 @@
 
 #include "plugins/object/kv/hash/hash.h"
 #include "plugins/object/kv/list/list.h"
+#include "plugins/object/kv/packing.h"
 #include "plugins/object/kv/rdb/value.h"
 #include "plugins/object/kv/set/set.h"
 #include "plugins/object/kv/sorted_set/sorted_set.h"
@@ -15,13 +16,14 @@ namespace {
 /// Writes a count, and then the key of each entry with what else its type keeps.
 class ElementsWriter final : public ValueWriter {
  public:
-  ElementsWriter(const Collection& value, const Tree& elements, Encoding encoding,
+  ElementsWriter(const EntryPointer& owner, const Tree& elements, Encoding encoding,
                  std::vector<const Entry*> in_order = {})
-      : type_(value.type()),
+      : owner_(owner),
+        type_(type_of(*owner)),
         appends_deadlines_(encoding == Encoding::EarlyHashWithDeadlines),
         earliest_ms_(encoding != Encoding::HashWithDeadlines
                          ? 0
-                         : value.by_deadline()->begin()->deadline_ms()),
+                         : owner->collection()->by_deadline()->begin()->deadline_ms()),
         count_(elements.size()),
         at_(elements.begin()),
         in_order_(std::move(in_order)) {}
@@ -51,6 +53,7 @@ class ElementsWriter final : public ValueWriter {
   }
 
  private:
+  EntryPointer owner_;
   Type type_;
   bool appends_deadlines_;    ///< As Valkey does.
   std::int64_t earliest_ms_;  ///< Of the deadlines of fields in Redis's form; otherwise 0.
@@ -58,6 +61,27 @@ class ElementsWriter final : public ValueWriter {
   std::size_t written_ = 0;
   Tree::Cursor at_;
   std::vector<const Entry*> in_order_;  ///< If it is not empty, it replaces the tree's order.
+};
+
+class ListWriter final : public ValueWriter {
+ public:
+  explicit ListWriter(const List& list) : count_(list.size()), at_(list.elements().at(0)) {}
+
+  bool write(Output& out, std::size_t size) override {
+    const std::size_t begin = out.size();
+    if (!std::exchange(has_begun_, true)) out.length(count_);
+    while (at_) {
+      out.string(at_->key());
+      at_.next();
+      if (out.size() - begin >= size) break;
+    }
+    return static_cast<bool>(at_);
+  }
+
+ private:
+  std::size_t count_;
+  Sequence::Cursor at_;
+  bool has_begun_ = false;
 };
 
 }  // namespace
@@ -78,21 +102,22 @@ unsigned version_with(Encoding encoding) {
 }
 
 std::unique_ptr<ValueWriter> collection_writer(const Entry& entry, Encoding encoding) {
-  const Collection& value = *entry.collection();
+  const EntryPointer owner = unpacked_twin(entry);
+  const Collection& value = *owner->collection();
   const Type type = value.type();
   if (type == Type::Stream) return stream_writer(value, encoding);
+  if (type == Type::List) return std::make_unique<ListWriter>(static_cast<const List&>(value));
   if (type == Type::Hash) {
     // Applications see the fields of a small hash in the order of their insertion.
     Meter unlimited;
     const auto& hash = static_cast<const Hash&>(value);
     return std::make_unique<ElementsWriter>(
-        value, hash.tree(), encoding,
+        owner, hash.tree(), encoding,
         hash.is_small() ? hash.in_order(unlimited) : std::vector<const Entry*>{});
   }
-  const Tree& elements = type == Type::List  ? static_cast<const List&>(value).tree()
-                         : type == Type::Set ? static_cast<const Set&>(value).tree()
-                                             : static_cast<const SortedSet&>(value).tree();
-  return std::make_unique<ElementsWriter>(value, elements, encoding);
+  const Tree& elements = type == Type::Set ? static_cast<const Set&>(value).tree()
+                                           : static_cast<const SortedSet&>(value).tree();
+  return std::make_unique<ElementsWriter>(owner, elements, encoding);
 }
 
 }  // namespace parley::kv::rdb

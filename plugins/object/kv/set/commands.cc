@@ -33,6 +33,7 @@ Refusal combine_keys(const Call& call, Operation operation, Words keys, Elements
   std::vector<Operand> operands;
   operands.reserve(keys.size());
   for (const std::string_view key : keys) {
+    if (!call.keys.hold_unpacked(key)) return CommandReply{};
     const Found<Set> set = call.keys.find_as<Set>(key);
     if (set.wrong_type) return wrong_type();
     operands.push_back({set.value == nullptr ? Tree{} : set.value->tree()});

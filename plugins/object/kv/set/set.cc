@@ -9,7 +9,7 @@
 
 namespace parley::kv {
 
-std::unique_ptr<Set> Set::read(PartReader& in, std::uint64_t charge_max) {
+std::unique_ptr<Set> Set::read(PartReader& in, ChargeLimit charge_max) {
   return read_elements<Set>(in, charge_max, [&](Set& set) {
     const std::string_view member = read_element_text(in);
     return set.members_.append_sorted(hash_of(member), EntryPointer::make(member));

@@ -17,7 +17,7 @@ class Set final : public Collection {
   static constexpr std::size_t small_size_max = 512;
 
   /// See read_collection.
-  static std::unique_ptr<Set> read(PartReader& in, std::uint64_t charge_max);
+  static std::unique_ptr<Set> read(PartReader& in, ChargeLimit charge_max);
   /// Sorts the members by value if they are few and all are integers. False if they are not.
   static bool sort_integers(std::vector<const Entry*>& members);
 
@@ -25,7 +25,7 @@ class Set final : public Collection {
   std::unique_ptr<Collection> clone() const override { return std::make_unique<Set>(*this); }
   std::size_t size() const override { return members_.size(); }
   std::uint64_t charged_bytes() const override { return collection_charge + charge_of(members_); }
-  std::string_view encoding() const override { return "btree"; }
+  std::uint64_t saved_bytes() const override { return saved_by_packing(members_, 0); }
   std::uint64_t write(Writer& out, std::uint64_t position, std::size_t size) const override;
   bool defragment(Defragmentation& run) override { return run.visit(0, members_); }
 

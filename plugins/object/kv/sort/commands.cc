@@ -57,15 +57,12 @@ class Pattern {
     std::string key;
     key.reserve(size);
     key.append(*prefix_).append(element).append(suffix_);
-    const Keys& keys = call.keys;
-    const Entry* entry = nullptr;
-    if (field_.empty()) {
-      entry = keys.find(key);
-    } else if (const Hash* const hash = keys.find_as<Hash>(key).value) {
-      entry = hash->find_live(field_, keys.expired_to_ms());
-    }
-    return entry != nullptr && entry->collection() == nullptr ? Text{entry->string()}
-                                                              : std::nullopt;
+    const Entry* const entry = call.keys.find(key);
+    if (entry == nullptr || type_of(*entry) != (field_.empty() ? Type::String : Type::Hash))
+      return std::nullopt;
+    if (field_.empty()) return entry->string();
+    const auto value = Hash::value_in(*entry, field_, call.keys.expired_to_ms());
+    return value ? Text{StringValue{*value}} : std::nullopt;
   }
 
  private:
@@ -122,20 +119,6 @@ struct SortOptions {
   }
 };
 
-/// Null if the key has a type that cannot be sorted.
-const Tree* tree_to_sort(const Entry& entry) {
-  switch (type_of(entry)) {
-    case Type::List:
-      return &static_cast<const List*>(entry.collection())->tree();
-    case Type::Set:
-      return &static_cast<const Set*>(entry.collection())->tree();
-    case Type::SortedSet:
-      return &static_cast<const SortedSet*>(entry.collection())->tree();
-    default:
-      return nullptr;
-  }
-}
-
 /// The bytes that a comparison of this weight may read.
 std::size_t compared_size(const Text& weight) {
   return weight ? weight->size() : 0;
@@ -145,21 +128,21 @@ std::size_t compared_size(const std::pair<double, std::string_view>& weight) {
 }
 
 /// Sorts the elements by the weights that `weigh` returns. Equal ones keep their order.
-template <class Weigh>
-void sort_by(Meter& meter, Elements& elements, bool descending, Weigh&& weigh) {
+template <class Element, class Weigh>
+void sort_by(Meter& meter, std::vector<Element>& elements, bool descending, Weigh&& weigh) {
   const std::uint64_t held = meter.held();
   if (!meter.hold(weighted_size * elements.size())) return;
   // The position breaks ties, because std::stable_sort would need half as much memory again.
   struct Weighted {
     std::invoke_result_t<Weigh, std::string_view> weight;
-    const Entry* element;
+    Element element;
     std::size_t position;
   };
   static_assert(sizeof(Weighted) <= weighted_size);
   std::vector<Weighted> items;
   items.reserve(elements.size());
   std::uint64_t bytes = 0;
-  for (const Entry* const element : elements) {
+  for (const Element element : elements) {
     items.push_back({weigh(element->key()), element, items.size()});
     bytes += compared_size(items.back().weight);
   }
@@ -172,7 +155,8 @@ void sort_by(Meter& meter, Elements& elements, bool descending, Weigh&& weigh) {
   meter.release_to(held);
 }
 
-Refusal sort_elements(Call& call, const SortOptions& options, Elements& elements) {
+template <class Page>
+Refusal sort_elements(Call& call, const SortOptions& options, Page& elements) {
   bool all_numbers = true;
   std::size_t longest = 0;
   if (options.alpha) {
@@ -195,21 +179,27 @@ Refusal sort_elements(Call& call, const SortOptions& options, Elements& elements
   return error("One or more scores can't be converted into double");
 }
 
+bool sort_integers(Elements& members) {
+  return Set::sort_integers(members);
+}
+bool sort_integers(Records& /*elements*/) {
+  return false;
+}
+
 /// Finds the elements that LIMIT keeps, in their final order.
-Refusal select_page(Call& call, const Entry& entry, SortOptions& options, Elements& page) {
-  const Tree* const tree = tree_to_sort(entry);
-  if (tree == nullptr) return wrong_type();
-  if (options.steps(tree->size()) > combined_elements_max) return too_many_elements();
-  const IndexRange range = options.page_of(tree->size());
-  const bool is_set = type_of(entry) == Type::Set;
+template <class Items, class Page>
+Refusal select_page(Call& call, const Items& items, bool is_set, const SortOptions& options,
+                    Page& page) {
+  if (options.steps(items.size()) > combined_elements_max) return too_many_elements();
+  const IndexRange range = options.page_of(items.size());
   if (!options.sorts && !is_set) {
     const bool reversed = options.descending;
     page =
-        elements_of(call.meter, *tree, reversed ? range.mirrored(tree->size()) : range, reversed);
+        elements_of(call.meter, items, reversed ? range.mirrored(items.size()) : range, reversed);
     return std::nullopt;
   }
-  Elements all = elements_of(call.meter, *tree, {0, tree->size()});
-  const bool is_numeric = is_set && Set::sort_integers(all);
+  Page all = elements_of(call.meter, items, {0, items.size()});
+  const bool is_numeric = is_set && sort_integers(all);
   if (options.sorts) {
     if (Refusal refusal = sort_elements(call, options, all)) return refusal;
   } else if (options.destination || !is_numeric) {
@@ -229,7 +219,12 @@ template <class TextAt>
 CommandReply deliver_sorted(Call& call, const SortOptions& options, std::size_t count,
                             TextAt text_at) {
   std::size_t bytes = 0;
-  for (std::size_t i = 0; i < count; ++i) bytes += text_at(i).value_or(StringValue{}).size();
+  std::uint64_t saved = 0;
+  for (std::size_t i = 0; i < count; ++i) {
+    const std::size_t size = text_at(i).value_or(StringValue{}).size();
+    bytes += size;
+    saved += size + element_charge - Sequence::charge_of(size);
+  }
   if (options.destination) {
     const auto make = [&] {
       auto list = std::make_unique<List>();
@@ -239,7 +234,7 @@ CommandReply deliver_sorted(Call& call, const SortOptions& options, std::size_t 
       return list;
     };
     return store_result(call, *options.destination, bytes + element_charge * count, make,
-                        "sortstore");
+                        "sortstore", saved);
   }
   if (!call.take_room(bytes + reply_item_charge * count, count)) return call.no_room();
   CommandReply::Array items;
@@ -251,17 +246,12 @@ CommandReply deliver_sorted(Call& call, const SortOptions& options, std::size_t 
   return {std::move(items)};
 }
 
-}  // namespace
-
-CommandReply run_sort(Call& call) {
-  // A Pattern takes more than the usual charge of its two words.
-  if (!call.meter.hold(cost::word * call.words.size())) return {};
-  SortOptions options;
-  if (Refusal refusal = options.parse(call.words.subspan(2), call.name == "sort")) return *refusal;
-  if (options.destination && options.destination->size() > key_size_max) return key_too_large();
-  Elements page;
-  if (const Entry* const entry = call.keys.find(call.words[1])) {
-    if (Refusal refusal = select_page(call, *entry, options, page)) return *refusal;
+/// `items` is null if the key is absent.
+template <class Page, class Items>
+CommandReply sort_items(Call& call, const Items* items, bool is_set, const SortOptions& options) {
+  Page page;
+  if (items != nullptr) {
+    if (Refusal refusal = select_page(call, *items, is_set, options, page)) return *refusal;
   }
   const std::size_t count = page.size() * options.gets.size();
   const bool looks_up = options.gets.size() > 1 || !options.gets.front().is_element();
@@ -272,10 +262,34 @@ CommandReply run_sort(Call& call) {
   }
   std::vector<Text> results;
   results.reserve(count);
-  for (const Entry* const element : page) {
+  for (const auto& element : page) {
     for (const Pattern& get : options.gets) results.push_back(get.look_up(call, element->key()));
   }
   return deliver_sorted(call, options, count, [&](std::size_t i) { return results[i]; });
+}
+
+}  // namespace
+
+CommandReply run_sort(Call& call) {
+  // A Pattern takes more than the usual charge of its two words.
+  if (!call.meter.hold(cost::word * call.words.size())) return {};
+  SortOptions options;
+  if (Refusal refusal = options.parse(call.words.subspan(2), call.name == "sort")) return *refusal;
+  if (options.destination && options.destination->size() > key_size_max) return key_too_large();
+  const Entry* const entry = call.keys.find(call.words[1]);
+  if (entry == nullptr) return sort_items<Elements, Tree>(call, nullptr, false, options);
+  switch (type_of(*entry)) {
+    case Type::List:
+      return sort_items<Records>(call, &call.keys.value_of<List>(*entry).elements(), false,
+                                 options);
+    case Type::Set:
+      return sort_items<Elements>(call, &call.keys.value_of<Set>(*entry).tree(), true, options);
+    case Type::SortedSet:
+      return sort_items<Elements>(call, &call.keys.value_of<SortedSet>(*entry).tree(), false,
+                                  options);
+    default:
+      return wrong_type();
+  }
 }
 
 }  // namespace parley::kv::sorting

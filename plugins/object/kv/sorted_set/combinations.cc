@@ -57,6 +57,7 @@ struct Combination {
     if (!call.meter.hold(sets::operand_memory * magnitude_of(*count))) return CommandReply{};
     operands.reserve(magnitude_of(*count));
     for (const std::string_view key : words.subspan(1, magnitude_of(*count))) {
+      if (!call.keys.hold_unpacked(key)) return CommandReply{};
       if (const SortedSet* const sorted = call.keys.find_as<SortedSet>(key).value) {
         operands.push_back({sorted->by_member(), true});
         continue;

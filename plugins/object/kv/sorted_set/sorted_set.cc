@@ -24,7 +24,7 @@ std::uint64_t order_of(std::uint64_t bits) {
 }  // namespace
 }  // namespace sorted_sets
 
-std::unique_ptr<SortedSet> SortedSet::read(PartReader& in, std::uint64_t charge_max) {
+std::unique_ptr<SortedSet> SortedSet::read(PartReader& in, ChargeLimit charge_max) {
   return read_elements<SortedSet>(in, charge_max, [&](SortedSet& set) {
     const std::uint64_t bits = in.u64();
     const EntryPointer entry = EntryPointer::make(read_element_text(in), {}, bits);

@@ -20,7 +20,7 @@ class SortedSet final : public Collection {
   static constexpr std::uint64_t member_charge = 2 * element_charge;
 
   /// See read_collection.
-  static std::unique_ptr<SortedSet> read(PartReader& in, std::uint64_t charge_max);
+  static std::unique_ptr<SortedSet> read(PartReader& in, ChargeLimit charge_max);
   static double score_of(const Entry& member) { return std::bit_cast<double>(member.version()); }
 
   Type type() const override { return type_id; }
@@ -29,7 +29,7 @@ class SortedSet final : public Collection {
   std::uint64_t charged_bytes() const override {
     return collection_charge + by_score_.bytes() + member_charge * size();
   }
-  std::string_view encoding() const override { return "btree"; }
+  std::uint64_t saved_bytes() const override { return saved_by_packing(by_score_, sizeof(double)); }
   std::uint64_t write(Writer& out, std::uint64_t position, std::size_t size) const override;
   bool defragment(Defragmentation& run) override;
 

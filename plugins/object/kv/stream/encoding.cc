@@ -108,8 +108,8 @@ std::uint64_t Stream::write(Writer& out, std::uint64_t position, std::size_t siz
 }
 
 /// False after a failure, and when the stream is charged too much.
-bool Stream::read_group(PartReader& in, std::uint64_t charge_max) {
-  const auto goes_on = [&] { return in.ok() && charged_bytes() <= charge_max; };
+bool Stream::read_group(PartReader& in, ChargeLimit charge_max) {
+  const auto goes_on = [&] { return in.ok() && !charge_max.is_exceeded_by(*this); };
   std::string name{text_of(in.bytes(name_size_max))};
   if (!groups_.empty() && groups().back().name >= name) in.fail();
   const Id last_delivered = read_id(in);
@@ -141,7 +141,7 @@ bool Stream::read_group(PartReader& in, std::uint64_t charge_max) {
   return goes_on();
 }
 
-std::unique_ptr<Stream> Stream::read(PartReader& in, std::uint64_t charge_max) {
+std::unique_ptr<Stream> Stream::read(PartReader& in, ChargeLimit charge_max) {
   auto stream = std::make_unique<Stream>();
   Counters counters;
   counters.last_id = read_id(in);
@@ -156,13 +156,13 @@ std::unique_ptr<Stream> Stream::read(PartReader& in, std::uint64_t charge_max) {
     if (words_count == 0 || id <= stream->counters_.last_id || id > counters.last_id) in.fail();
     if (!in.ok()) return nullptr;
     stream->append(id, text_of(fields), words_count);
-    if (stream->charged_bytes() > charge_max) return nullptr;
+    if (charge_max.is_exceeded_by(*stream)) return nullptr;
   }
   stream->counters_ = counters;
   for (std::uint64_t left = groups_count; left > 0; --left) {
     if (!stream->read_group(in, charge_max)) return nullptr;
   }
-  if (!in.ok() || stream->charged_bytes() > charge_max) return nullptr;
+  if (!in.ok() || charge_max.is_exceeded_by(*stream)) return nullptr;
   return stream;
 }
 

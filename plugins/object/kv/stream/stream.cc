@@ -62,8 +62,11 @@ std::optional<Value> find_value(const Tree& tree, std::uint64_t order, std::stri
 
 }  // namespace
 
-Item Item::at(const Tree::Cursor& cursor) {
-  return {{cursor.order(), unpacked(cursor->key(), 0)}, cursor->value(), cursor->version()};
+Item Item::at(const Sequence::Cursor& cursor) {
+  Reader in{view_of(cursor->key())};
+  const Id id{in.varint(), in.varint()};
+  const std::size_t words_count = in.varint();
+  return {id, text_of(in.rest()), words_count};
 }
 
 Group Group::at(const Tree::Cursor& cursor) {
@@ -84,32 +87,54 @@ Pending Pending::at(const Tree::Cursor& cursor) {
 
 std::uint64_t Stream::charged_bytes() const {
   // The charge is part of the cluster version, and predates the second time of a consumer.
-  return stream_charge + charge_of(entries_) + charge_of(groups_) + charge_of(consumers_) +
-         charge_of(names_) + pending_charge * pending_.size() -
+  return stream_charge + entries_bytes() + element_charge * size() + charge_of(groups_) +
+         charge_of(consumers_) + charge_of(names_) + pending_charge * pending_.size() -
          sizeof(Consumer::active_ms) * consumers_.size();
 }
 
+std::uint64_t Stream::saved_bytes() const {
+  const std::uint64_t unpacked_size = entries_bytes() + element_charge * size();
+  return unpacked_size - std::min(unpacked_size, entries_.charge());
+}
+
+/// The number of entries with a lower ID.
+std::size_t Stream::rank_of(Id id) const {
+  if (id == Id{}) return 0;
+  return entries_.partition_point([id](Record entry) {
+    Reader in{view_of(entry.key())};
+    return Id{in.varint(), in.varint()} < id;
+  });
+}
+
 Run<Item> Stream::items(Id from, Id to) const {
-  const auto rank_of = [this](Id id) {
-    return entries_.lower_bound(id.ms, packed(id.sequence).view()).rank();
-  };
   const std::optional<Id> after = successor(to);
   return {entries_, rank_of(from), after ? rank_of(*after) : size()};
 }
 
 std::optional<Item> Stream::find(Id id) const {
-  return find_value<Item>(entries_, id.ms, packed(id.sequence).view());
+  const Sequence::Cursor at = entries_.at(rank_of(id));
+  return at && Item::at(at).id == id ? std::optional{Item::at(at)} : std::nullopt;
+}
+
+void Stream::erase_range(std::size_t first, std::size_t count) {
+  for (const Item item : Run<Item>{entries_, first, first + count})
+    fields_bytes_ -= item.fields.size();
+  entries_.erase(first, count);
 }
 
 void Stream::append(Id id, std::string_view fields, std::size_t words_count) {
-  entries_.insert(entries_.end(), id.ms,
-                  EntryPointer::make(packed(id.sequence).view(), fields, words_count));
+  std::string head;
+  for (const std::uint64_t number : {id.ms, id.sequence, words_count}) head += varint_text(number);
+  entries_.insert(size(), head, fields);
+  fields_bytes_ += fields.size();
   counters_.last_id = id;
   ++counters_.entries_added;
 }
 
 bool Stream::erase(Id id) {
-  if (!entries_.erase(id.ms, packed(id.sequence).view())) return false;
+  const std::size_t rank = rank_of(id);
+  if (rank == size() || items()[rank].id != id) return false;
+  erase_range(rank, 1);
   counters_.max_deleted_id = std::max(counters_.max_deleted_id, id);
   return true;
 }
@@ -247,7 +272,7 @@ bool Stream::defragment(Defragmentation& run) {
   const auto twin = [this](const Entry& entry) {
     return owned_.lower_bound(entry.version(), entry.key());
   };
-  return run.visit(0, entries_) && run.visit(1, groups_) && run.visit(2, consumers_) &&
+  return entries_.defragment(run) && run.visit(1, groups_) && run.visit(2, consumers_) &&
          run.visit(3, names_) && run.visit(4, pending_, twin) && run.visit(5, owned_);
 }
 

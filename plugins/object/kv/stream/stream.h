@@ -16,6 +16,7 @@
 #include <string_view>
 
 #include "plugins/object/kv/collection.h"
+#include "plugins/object/kv/sequence.h"
 #include "plugins/object/kv/stream/id.h"
 
 namespace parley::kv::streams {
@@ -36,7 +37,7 @@ struct Item {
   std::string_view fields;
   std::size_t words_count;
 
-  static Item at(const Tree::Cursor& cursor);
+  static Item at(const Sequence::Cursor& cursor);
 };
 
 struct Group {
@@ -70,8 +71,10 @@ struct Pending {
 /// Consecutive items of a tree, for a range-based loop. A change of that tree invalidates it.
 template <class Value>
 class Run {
+  using Items = std::conditional_t<std::is_same_v<Value, Item>, Sequence, Tree>;
+
  public:
-  Run(const Tree& tree, std::size_t first, std::size_t end)
+  Run(const Items& tree, std::size_t first, std::size_t end)
       : tree_(&tree), first_(first), size_(end > first ? end - first : 0) {}
 
   std::size_t size() const { return size_; }
@@ -83,7 +86,7 @@ class Run {
   Run without_first(std::size_t count) const { return {*tree_, first_ + count, first_ + size_}; }
 
   struct Iterator {
-    Tree::Cursor cursor;
+    typename Items::Cursor cursor;
     std::size_t left;
 
     Value operator*() const { return Value::at(cursor); }
@@ -96,7 +99,7 @@ class Run {
   std::default_sentinel_t end() const { return {}; }
 
  private:
-  const Tree* tree_;
+  const Items* tree_;
   std::size_t first_;
   std::size_t size_;
 };
@@ -125,11 +128,11 @@ class Stream final : public Collection {
   std::unique_ptr<Collection> clone() const override { return std::make_unique<Stream>(*this); }
   std::size_t size() const override { return entries_.size(); }
   std::uint64_t charged_bytes() const override;
-  std::string_view encoding() const override { return "stream"; }
+  std::uint64_t saved_bytes() const override;
   std::uint64_t write(Writer& out, std::uint64_t position, std::size_t size) const override;
   bool defragment(Defragmentation& run) override;
   /// As read_collection.
-  static std::unique_ptr<Stream> read(PartReader& in, std::uint64_t charge_max);
+  static std::unique_ptr<Stream> read(PartReader& in, ChargeLimit charge_max);
 
   const Counters& counters() const { return counters_; }
   void set_counters(const Counters& counters) { counters_ = counters; }
@@ -137,13 +140,14 @@ class Stream final : public Collection {
   /// Both bounds are inclusive.
   Run<Item> items(Id from = {}, Id to = id_max) const;
   std::optional<Item> find(Id id) const;
-  std::uint64_t entries_bytes() const { return entries_.bytes(); }
+  /// Those of their fields, and 8 for each.
+  std::uint64_t entries_bytes() const { return fields_bytes_ + sizeof(Id::sequence) * size(); }
   /// 0-0 if the stream is empty.
-  Id first_id() const { return size() == 0 ? Id{} : Item::at(entries_.begin()).id; }
+  Id first_id() const { return size() == 0 ? Id{} : Item::at(entries_.at(0)).id; }
   /// Precondition: the ID is above the last one, and `fields` is as in Item.
   void append(Id id, std::string_view fields, std::size_t words_count);
   bool erase(Id id);
-  void erase_first(std::size_t count) { entries_.erase_range(0, count); }
+  void erase_first(std::size_t count) { erase_range(0, count); }
 
   /// In the order of their names.
   Run<Group> groups() const { return {groups_, 0, groups_.size()}; }
@@ -180,14 +184,18 @@ class Stream final : public Collection {
   void shift_times(std::int64_t by_ms);
 
  private:
+  std::size_t rank_of(Id id) const;
+  void erase_range(std::size_t first, std::size_t count);
   bool has_deletions_from(Id id) const;
   void write_record(Writer& out, const Group& group, std::size_t index) const;
-  bool read_group(PartReader& in, std::uint64_t charge_max);
+  bool read_group(PartReader& in, ChargeLimit charge_max);
 
   Counters counters_;
   std::uint64_t last_number_ = 0;
+  std::uint64_t fields_bytes_ = 0;
+  Sequence entries_;  ///< ms:varint sequence:varint words_count:varint fields
+
   //                  order            key           value              version
-  Tree entries_;    // ms               sequence      fields             their count
   Tree groups_;     // 0                name          position           group
   Tree consumers_;  // group            name          two times          consumer
   Tree names_;      // consumer         none          name               none

@@ -360,7 +360,7 @@ Bytes encoding_of(const Collection& collection) {
 std::unique_ptr<Collection> decoded(Type type, const Bytes& bytes) {
   const NextPart next = single_part(bytes);
   PartReader in{next};
-  std::unique_ptr<Collection> collection = read_collection(type, in, UINT64_MAX);
+  std::unique_ptr<Collection> collection = read_collection(type, in, {UINT64_MAX});
   EXPECT_EQ(collection != nullptr, in.ok());
   return in.finished() ? std::move(collection) : nullptr;
 }
@@ -392,7 +392,7 @@ TEST(CollectionReadersTest, OnlyTheCanonicalEncodingIsAccepted) {
     }
     const NextPart next = single_part(bytes);
     PartReader in{next};
-    EXPECT_EQ(read_collection(type, in, collection->charged_bytes() - 1), nullptr);
+    EXPECT_EQ(read_collection(type, in, {collection->charged_bytes() - 1}), nullptr);
     EXPECT_TRUE(in.ok());
   }
 }
