@@ -161,8 +161,14 @@ void ClientServices::follow_handover() {
   const std::optional<EventCursor> start = handovers.next_events(facts_.instance, next);
   const bool is_ready =
       has_listeners() ? start.has_value() : handovers.latest_replica(next) == next;
-  if (!is_ready && steady_time() - *moving_since_ < facts_.request_timeout)
+  if (!is_ready && steady_time() - *moving_since_ < facts_.request_timeout) {
+    // A gateway does not get the successor's events yet, so its blocked clients probe their keys.
+    if (replica() == nullptr && follows_events()) {
+      waiters.signal_all();
+      review_waiters();
+    }
     return handover_timer_->start_after(handover_poll_interval);
+  }
   if (has_listeners()) {
     read_events();
     cursor_ = start.value_or(EventCursor{.sequence = UINT64_MAX});
