@@ -207,10 +207,11 @@ TEST(ByzantineStoreTest, WithoutAGatewayTheReplicasDoNotBlameTheirQuorum) {
               HasSubstr("\nremedy for no_progress: "));
 }
 
-TEST(ByzantineStoreTest, AStateLargerThanAFrameIsExportedImportedAndFetchedByAnEmptyReplica) {
+TEST(ByzantineStoreTest, AStateLargerThanAFrameIsExportedImportedFetchedAndRenewed) {
   ByzantineCluster cluster{pbft + ", INTERVAL = 8"};
   cluster.start_all();
   ASSERT_EQ(cluster.answer("SET small 1"), "OK\n");
+  cluster.kill_hard("r2");
   std::ofstream{cluster.path("value")} << std::string(500'000, 'v');
   for (int i = 0; i < 36; ++i) {
     ASSERT_EQ(cluster.answer("-x SET large" + std::to_string(i) + " <" + cluster.path("value")),
@@ -223,6 +224,8 @@ TEST(ByzantineStoreTest, AStateLargerThanAFrameIsExportedImportedAndFetchedByAnE
   EXPECT_EQ(cluster.answer("SET small 2"), "OK\n");
   const Finished imported = run_parley("objects import --replace " + words);
   ASSERT_EQ(imported.status, 0) << imported.output;
+  cluster.start("r2");
+  ASSERT_TRUE(eventually([&] { return cluster.metric("r2", "parley_transfer_installed_total"); }));
 
   // The gateway loses its directory too: its call ids must still grow.
   for (const char* node : {"r4", "g1"}) {
@@ -230,7 +233,8 @@ TEST(ByzantineStoreTest, AStateLargerThanAFrameIsExportedImportedAndFetchedByAnE
     std::filesystem::remove_all(cluster.path(std::string{"var/"} + node));
     cluster.start(node);
   }
-  ASSERT_TRUE(eventually([&] { return cluster.metric("r4", "parley_transfer_installed_total"); }));
+  ASSERT_TRUE(eventually(
+      [&] { return cluster.log_of("r4").find("revision 1 is applied") != std::string::npos; }));
   cluster.kill_hard("r3");
   EXPECT_EQ(cluster.answer("GET small"), "1\n");
   EXPECT_EQ(cluster.answer("STRLEN large35"), "500000\n");

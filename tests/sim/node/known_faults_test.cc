@@ -24,10 +24,11 @@ struct KnownFault {
   std::string paxos_mutation{};  ///< In place of `mutation`: one of multi_paxos.
 };
 
+constexpr std::uint32_t seldom = 1'000'000;  // Most faults then come at the steps of a change.
+
 std::vector<KnownFault> known_faults() {
   using enum FaultClass;
   const std::string store = "apply/multi_paxos";
-  constexpr std::uint32_t seldom = 1'000'000;  // Most faults then come at the steps of a change.
   return {
       {"old_directory_erases_restored_cluster",
        {store, store},

@@ -148,8 +148,9 @@ TEST_F(BudgetTest, DefragmentationReachesEveryElementAndChangesNoValue) {
   eval(
       "redis.call('xgroup', 'create', 'x', 'g', 0, 'mkstream') for i = 1, 700 do "
       "redis.call('set', i, i, 'ex', 99) redis.call('hset', 'h', i, i) redis.call('sadd', 's', i) "
-      "redis.call('rpush', 'l', i) redis.call('zadd', 'z', i, i) "
-      "redis.call('xadd', 'x', i, 'f', i) end");
+      "local chunk = string.rep('.', 600) "
+      "redis.call('rpush', 'l', chunk) redis.call('zadd', 'z', i, i) "
+      "redis.call('xadd', 'x', i, 'f', chunk) end");
   for (const char* line : {"xreadgroup group g c streams x >", "setrange pages 99999 x",
                            "expire pages 99", "move s 3", "set \"\" v"})
     say(line);

@@ -82,11 +82,13 @@ TEST(SharedCallsTest, ARandomPipelineGetsTheRepliesOfSingleCommands) {
     std::string pipeline;
     for (int i = 0; i < 1'000; ++i)
       pipeline.append(lines[random.below(std::size(lines))]).append("\n");
-    Connected earlier{5};
+    // Version 5 charges more for a list, so it is compared without a quota.
+    ASSERT_EQ(Connected{}.client.say(pipeline), Connected{5}.say_singly(pipeline)) << seed;
+    Connected single;
     Connected node;
-    for (Connected* each : {&earlier, &node}) each->store.leader.set_memory_quota(1'200);
-    ASSERT_EQ(node.client.say(pipeline), earlier.say_singly(pipeline)) << seed;
-    EXPECT_EQ(node.client.host.statistics.errors, earlier.client.host.statistics.errors);
+    for (Connected* each : {&single, &node}) each->store.leader.set_memory_quota(1'200);
+    ASSERT_EQ(node.client.say(pipeline), single.say_singly(pipeline)) << seed;
+    EXPECT_EQ(node.client.host.statistics.errors, single.client.host.statistics.errors);
   }
 }
 
