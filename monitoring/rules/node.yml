@@ -56,7 +56,7 @@ groups:
       - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="backup_late"}', labels: { remedy: "Check the backup's disk and the node's log." } }
       - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="clients_refused"}', labels: { remedy: "Close idle connections, or raise [resp] clients_max and the limit on open files." } }
       - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="plugin_not_applied"}', labels: { remedy: "Run parley plan and parley apply, or put the running build back into the plugin folder." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="builds_differ"}', labels: { remedy: "Copy one build of the plugin to every host, and run parley apply." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="builds_differ"}', labels: { remedy: "Copy one build of the plugin to every host, and run parley apply. If the object has no quorum, first follow the log of a node." } }
       # No node exports these conditions.
       - record: instance:parley_condition:remedy
         expr: 1 - (up{job="parley"} == 0)

@@ -5,13 +5,15 @@ Usage: losses.py BUILD [ARGUMENTS OF UNITTEST]
 """
 
 import shutil
+import subprocess
 from pathlib import Path
 
-from hosts import ROOT, run_tests, table
+from hosts import BUILD, ROOT, run_tests, table
 from programs import CounterTest
 from servers import ask, wait_until
 
 LOST = "this replica has lost its data"
+NOT_NEW = "The cluster is not new"
 SUSPENDED = "program counter: suspended on this node"
 
 
@@ -59,6 +61,30 @@ class LossTest(CounterTest):
             (hosts.home(index) / "volume").rename(self.data(index))
             hosts.start(index)
         hosts.expect(4, "GET first", "1")
+
+    def test_a_renewal_by_empty_members_founds_no_empty_store(self) -> None:
+        hosts = self.hosts
+        hosts.backend = f"{{ source = '{ROOT}/apps/examples/multi_paxos/multi_paxos.mommie' }}"
+        hosts.begin()
+        wait_until("r0 has recorded its history", (self.data(0) / "histories").exists, 60)
+        for index in hosts.members:
+            hosts.kill(index)
+        next((self.data(0) / "journal").glob("*.journal")).write_text("damaged")
+        hosts.start(0)
+        for index in (1, 2):
+            shutil.rmtree(self.data(index))
+            hosts.start(index)
+            self.await_log(index, NOT_NEW)
+        command = [BUILD / "bin/parley", "apply", "kv.toml", "--renew", "kv"]
+        with subprocess.Popen(command, cwd=hosts.home(1), stdin=subprocess.DEVNULL) as renewal:
+            try:
+                for index in (1, 2):
+                    self.await_log(index, "object kv#2: quorum reached")
+            finally:
+                renewal.kill()
+        refusals = hosts.log(1).count(NOT_NEW)
+        hosts.restart(*hosts.members)
+        self.await_log(1, NOT_NEW, refusals + 1)
 
     def test_a_program_stops_after_a_loss_and_its_node_serves(self) -> None:
         hosts = self.hosts

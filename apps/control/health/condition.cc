@@ -76,7 +76,8 @@ constexpr ConditionRule rules_by_kind[] = {
     {ConditionKind::PluginNotApplied, "plugin_not_applied", ConditionEffect::Warning,
      "Run parley plan and parley apply, or put the running build back into the plugin folder."},
     {ConditionKind::BuildsDiffer, "builds_differ", ConditionEffect::Warning,
-     "Copy one build of the plugin to every host, and run parley apply."},
+     "Copy one build of the plugin to every host, and run parley apply. If the object has no "
+     "quorum, first follow the log of a node."},
     {ConditionKind::FilesDiffer, "files_differ", ConditionEffect::Warning,
      "Give every host the current file, and reload."},
     {ConditionKind::VersionsDiffer, "versions_differ", ConditionEffect::Warning,

@@ -62,8 +62,8 @@ std::string HistoryMonitor::waiting_reason(const InstanceRoute& route) const {
   if (!history.knowing_history().empty()) {
     return fmt::format(
         "this node has no data, and is waiting for peers that have. The cluster is not new, "
-        "because "
-        "{} knows of earlier data. If no node has any left, restore a backup onto empty "
+        "because earlier data is known to {}. If no node has any left, stop all, and restore a "
+        "backup onto empty "
         "directories; see docs/runbooks/backup-restore.md",
         environment_.names(history.knowing_history()));
   }

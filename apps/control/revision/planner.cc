@@ -379,10 +379,6 @@ class Planner {
     if (was.entry.is_byzantine() && !now.entry.is_byzantine()) {
       add_loss(name + " no longer tolerates Byzantine faults");
     }
-    if (was.capabilities().declares(PARLEY_GUARANTEE_STREAMS_RECOVERY) &&
-        !now.capabilities().declares(PARLEY_GUARANTEE_STREAMS_RECOVERY))
-      warnings_.push_back(
-          name + " loses a capability: `parley objects salvage` cannot read the new backend's log");
   }
 
   void plan_retirement(const DefinedObject& was, const DefinedObject& now) {

@@ -1,9 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/revision/renewal.h"
 
+#include "apps/control/repair/history_monitor.h"
 #include "apps/control/revision/differences.h"
 #include "apps/control/revision/revision_control.h"
 #include "apps/service/coverage_mark.h"
+#include "core/kernel/recovery/object_history.h"
 
 namespace parley::revision {
 namespace {
@@ -101,6 +103,10 @@ void Renewal::poll() {
   const Survey survey = reconciler.last_survey();
   PrincipalSet damaged;
   for (const ObjectEntry& object : deployment.objects) {
+    // A member that has not joined the history cannot tell whether its peers are intact or empty.
+    const histories::ObjectHistory* const history =
+        history_on(environment_.kernel(), object.instance);
+    if (history != nullptr && history->state().stage == histories::Stage::Empty) continue;
     if (!object.is_byzantine() || environment_.now() >= renewed_at_ + pause_)
       damaged |= damaged_hosts(object, survey);
   }

@@ -226,7 +226,10 @@ void RecoveryGuard::name_recovery_peers(Effects& effects) const {
 void RecoveryGuard::lose_data(bool last_append_only) {
   own_changed_ = true;
   for (const Guarded& each : objects_) {
-    if (each.policy == OnDataLoss::Refuse) own_.torn = true;
+    // No peer accepts a vote before the node has durably joined the history.
+    const bool has_no_vote =
+        last_append_only && needs_witnesses(each) && !histories_->serves(each.route->id);
+    if (each.policy == OnDataLoss::Refuse && !has_no_vote) own_.torn = true;
     if (each.policy != OnDataLoss::Recover) continue;
     const auto earlier = own_.recoveries.find(each.route->id);
     const bool was_worse = earlier != own_.recoveries.end() && !earlier->second.last_append_only;

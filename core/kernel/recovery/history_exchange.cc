@@ -150,7 +150,11 @@ void HistoryExchange::add_objects(std::span<const ObjectView> objects, bool is_r
                                .recovers = route.on_data_loss == OnDataLoss::Recover,
                                .may_be_emptied = may_be_emptied},
         stored_.contains(route.id) ? stored_.at(route.id) : implied);
-    if (std::ranges::count(tables_->deployment.founded, route.id) > 0)
+    // Empty nodes may have decided the handover, and then its revision records no history.
+    const bool is_source =
+        founding_ == Founding::Forbidden && !has_earlier_rules_ &&
+        std::ranges::count(tables_->deployment.objects, route.id, &ObjectEntry::predecessor) > 0;
+    if (is_source || std::ranges::count(tables_->deployment.founded, route.id) > 0)
       objects_.at(route.id).on_founded_before(founding_);
   }
 }

@@ -35,8 +35,7 @@ std::optional<PrincipalId> ObjectHistory::advance(const HistoryCheck::ObjectView
   is_unknown_ = at_stage(peers, Stage::Empty).size() == peers.reports.size();
   const HistoryState before = state_;
   knowing_history_ = missing_witnesses_ = {};
-  if (setting_.may_be_emptied && state_.stage == Stage::Empty)
-    review_emptiness(peers, view.has_lost_data);
+  if (state_.stage == Stage::Empty) review_emptiness(peers, view.has_lost_data);
   const std::optional<PrincipalId> witness =
       peers.settled && missing_witnesses_.empty() ? join(peers, view.has_lost_data) : std::nullopt;
   // A node that has lost data may have forgotten a history, or its part in an agreement.
@@ -69,10 +68,10 @@ std::optional<PrincipalId> ObjectHistory::advance(const HistoryCheck::ObjectView
 /// An empty node that knows of a history remembers that, and reports it, by a `joined` that is not
 /// empty. Its peers then know that the cluster is not new.
 void ObjectHistory::review_emptiness(const Surroundings& peers, bool has_lost_data) {
-  if (!has_lost_data) missing_witnesses_ = find_missing_witnesses(peers);
+  if (setting_.may_be_emptied && !has_lost_data) missing_witnesses_ = find_missing_witnesses(peers);
   if (peers.settled && !missing_witnesses_.empty())
     state_.joined |= at_stage(peers, Stage::Identified);
-  if (has_lost_data && setting_.founding == Founding::Forbidden)
+  if (setting_.may_be_emptied && has_lost_data && setting_.founding == Founding::Forbidden)
     state_.joined.insert(setting_.self);
   // A peer's loss must still prevent a founding while that peer restarts.
   const auto has_lost = [](const auto& peer) {
