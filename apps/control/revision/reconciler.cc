@@ -506,6 +506,13 @@ std::optional<Revision> Reconciler::next_step_or_voters() const {
   const PlanStep* const step = current.step();
   if (current.is_cancelling && current.is_abandonable()) return after_failure(current, "cancelled");
   if (adopted_version_ != current.version) return std::nullopt;
+  if (current.withholds_release()) {
+    const PrincipalSet& members = current.instance(step->instance)->members;
+    const PrincipalSet intact =
+        members - nodes_listing(last_survey(), &LocalFacts::lost, step->instance);
+    if (intact.size() < majority(members.size()))
+      return after_failure(current, "too many members of the new instance have lost their data");
+  }
   // The voters follow the members, once a majority of these can take over.
   if (step == nullptr || step->kind == StepKind::RemoveNodes) {
     const PrincipalSet ready = heard() & peers_.at_version(current.version);
