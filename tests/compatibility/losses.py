@@ -75,7 +75,7 @@ class LossTest(CounterTest):
             shutil.rmtree(self.data(index))
             hosts.start(index)
             self.await_log(index, NOT_NEW)
-        command = [BUILD / "bin/parley", "apply", "kv.toml", "--renew", "kv"]
+        command = [str(BUILD / "bin/parley"), "apply", "kv.toml", "--renew", "kv"]
         with subprocess.Popen(command, cwd=hosts.home(1), stdin=subprocess.DEVNULL) as renewal:
             try:
                 for index in (1, 2):

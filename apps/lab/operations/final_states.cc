@@ -35,7 +35,7 @@ bool awaits_leader(const RunContext& run, const InstanceRoute& object,
   return object.on_data_loss == OnDataLoss::Refuse &&
          std::ranges::all_of(members.members(), [&](PrincipalId member) {
            const ReplicaStatus status = run.status(member, object.id);
-           return status.heartbeat > Duration{} && !(status.leads && status.round_confirmed > 0);
+           return status.heartbeat > Duration{} && (!status.leads || status.round_confirmed == 0);
          });
 }
 
