@@ -29,6 +29,7 @@ class MixedCluster(Servers):
         self.links = [self.reserve_port() for _ in self.ports]
         self.http_ports = [self.reserve_port() for _ in self.ports]
         self.backend = backend
+        self.has_oracle = backend != "multi_paxos"
         self.members = MEMBERS
         (self.folder / "kv.toml").write_text(self.deployment(0))
         subprocess.run(
@@ -68,14 +69,19 @@ authentication = [{{ from = "*", mechanisms = ["hmac_sha256"] }}]
                 f'r{index} = {{ address = "{HOST}:{self.links[index]}", resp = "{HOST}:{port}", '
                 f'metrics = "{HOST}:{self.http_ports[index]}" }}\n'
             )
-        standbys = [f"r{index}" for index in range(len(self.ports)) if index not in self.members]
-        placement = f"members = {[f'r{index}' for index in self.members]}\nstore = 'journal'\n"
-        placement += f"standby = {standbys}\n" if standbys else ""
+        placement = self.placement(self.members)
         text += f"[[object]]\nname = 'kv'\ntype = 'kv'\nbackend = '{self.backend}'\n{placement}"
         if self.backend != "multi_paxos":
-            text += "configuration = 'oracle'\n[[object]]\nname = 'oracle'\ntype = 'oracle'\n"
-            text += f"backend = 'multi_paxos'\n{placement}"
+            text += "configuration = 'oracle'\n"
+        if self.has_oracle:
+            text += "[[object]]\nname = 'oracle'\ntype = 'oracle'\n"
+            text += f"backend = 'multi_paxos'\n{self.placement(MEMBERS)}"
         return text
+
+    def placement(self, members: list[int]) -> str:
+        standbys = [f"r{index}" for index in range(len(self.ports)) if index not in members]
+        text = f"members = {[f'r{index}' for index in members]}\nstore = 'journal'\n"
+        return text + (f"standby = {standbys}\n" if standbys else "")
 
     def write_file(self, index: int) -> None:
         (self.home(index) / "kv.toml").write_text(self.deployment(index))
@@ -186,7 +192,8 @@ class Upgrade:
         cluster = self.cluster
         # The cluster abandons a handover that makes no progress for a minute.
         self.writes_per_step = 10
-        cluster.members = [0, 3, 4]
+        # A configuration master would replace the members that are down with standbys.
+        cluster.members, cluster.backend = [0, 3, 4], "multi_paxos"
         for index in (3, 4):
             cluster.stop(index)
         cluster.write_file(0)
