@@ -50,6 +50,22 @@ TimerKey publication_timer(PublicationKey key) {
   return {key.instance, TimerKey::Owner::Publication, key.id.value};
 }
 
+/// Whether the step writes, or tells anyone of a decision. A follower that only learns does
+/// neither.
+bool has_consequences(std::span<const Effect> effects, PrincipalId self) {
+  bool decides = false;
+  bool tells = false;
+  for (const Effect& effect : effects) {
+    if (std::holds_alternative<Persist>(effect)) return true;
+    const auto* const publish = std::get_if<Publish>(&effect);
+    decides = decides || std::holds_alternative<Decide>(effect);
+    tells = tells || std::holds_alternative<Reply>(effect) ||
+            std::holds_alternative<Send>(effect) ||
+            (publish != nullptr && publish->verifiers != PrincipalSet{self});
+  }
+  return decides && tells;
+}
+
 }  // namespace
 
 void Node::State::perform(Hosted& hosted, std::vector<Effect>& list) {
@@ -61,9 +77,8 @@ void Node::State::perform(Hosted& hosted, std::vector<Effect>& list) {
   for (const Effect& effect : list) {
     const Persist* change = hosted.guarded ? std::get_if<Persist>(&effect) : nullptr;
     if (change != nullptr) wake_guard_if(guard->on_persist(hosted.id, *change));
-    if (change != nullptr || (hosted.guarded && std::holds_alternative<Decide>(effect)))
-      wake_guard_if(guard->on_acting(hosted.id));
   }
+  if (hosted.guarded && has_consequences(list, self)) wake_guard_if(guard->on_acting(hosted.id));
   for (std::size_t i = 0, burst = 0; i < list.size(); ++i) {
     if (is_append(list[i])) last_append = i;
     if (Publish* effect = std::get_if<Publish>(&list[i])) {
