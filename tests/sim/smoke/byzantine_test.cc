@@ -192,10 +192,16 @@ TEST(ByzantineTest, CorruptRuntimeMessagesStopTheNodesOfABackendForCrashes) {
   plan.workloads = {{.asking = Asking::Call, .clients = 1}};
   plan.faults = {{.fault = FaultClass::CrashRestart}};
   plan.hurt_ticks = 600;
-  const CampaignReport report = campaign(lab, plan, 100);
-  EXPECT_EQ(violated(report), "progress_after_heal") << failure(report);
+  // Such a backend also believes a corrupted result, which an earlier seed may show.
+  const auto stops = [&](std::uint64_t seed) {
+    const RunReport run = lab.simulator->run(plan, seed);
+    return run.violation && run.violation->invariant == "progress_after_heal";
+  };
+  std::uint32_t runs = 1;
+  while (runs <= 100 && !stops(runs)) ++runs;
+  EXPECT_LE(runs, 100U);
   plan.byzantine.behaviours.emplace();
-  EXPECT_EQ(failure(campaign(lab, plan, report.runs)), "");
+  EXPECT_EQ(failure(campaign(lab, plan, runs)), "");
 }
 
 TEST(ByzantineTest, AByzantineNodeMayAlsoHostABackendThatWritesInTheBackground) {
