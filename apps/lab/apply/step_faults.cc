@@ -228,16 +228,9 @@ void StepFaults::poll() {
              return history != nullptr && !history->missing_witnesses().empty();
            });
   };
-  // So may the rebuild of a replica that has diverged.
-  const auto awaits_rebuild = [&](PrincipalId node) {
-    return run_.has_diverged && std::ranges::any_of(run_.latest.instances, [&](const auto& each) {
-             return run_.world.kernel(node)->suspension(each.id) != nullptr;
-           });
-  };
   const bool needs_all = abandoned_ && run_.world.now() > abandoned_at_ + 10s &&
                          (!run_.storage.not_voting(run_.faulty).empty() ||
-                          std::ranges::any_of(run_.nodes.running(), awaits_witness) ||
-                          std::ranges::any_of(run_.nodes.running(), awaits_rebuild));
+                          std::ranges::any_of(run_.nodes.running(), awaits_witness));
   if (!abandoned_ || (!watch_.is_over(abandoned_->second) && !needs_all)) return;
   run_.nodes.release(abandoned_->first);
   abandoned_.reset();

@@ -36,15 +36,12 @@ bool is_warned_of_history(const RunContext& run, PrincipalId node) {
 bool votes_unnoticed(const RunContext& run, PrincipalId node, const DiskLoss& loss,
                      const InstanceRoute& object) {
   if (loss.found != DataLoss::None || loss.redundancy != Redundancy::Exceeded ||
-      run.world.machine(node, object.id) == nullptr)
+      !run.votes(node, object.id))
     return false;
   const Node& kernel = *run.world.kernel(node);
-  // Founding a history is the first vote of an emptied node.
   const histories::ObjectHistory* const history = history_on(kernel, object.id);
   const bool has_founded = history != nullptr && history->has_founded();
-  if (has_founded ? loss.was_warned || reaches_damaged_member(run, loss, object)
-                  : !run.votes(node, object.id))
-    return false;
+  if (has_founded && (loss.was_warned || reaches_damaged_member(run, loss, object))) return false;
   if (kernel.recovery_guard() != nullptr && kernel.recovery_guard()->loss()) return false;
   const PrincipalSet members = kernel.membership(object.id)->members;
   const ObjectEntry& entry = *run.current->deployment.object(object.id);
@@ -103,12 +100,6 @@ std::optional<Excuse> find_excuse(const RunContext& run) {
       excuse = {"a diverged state spread before it was found, and no majority agrees", false};
     if (cannot_spare_diverged_replica(run, object))
       excuse = {"a replica diverged, and the others were no intact majority", false};
-    // A replica whose short rollback nobody could notice votes again, but is faulty until a
-    // renewal.
-    if (run.current->deployment.object(object.id)->is_byzantine() &&
-        (object.membership->members & run.storage.damaged_in(object.id)).size() >
-            faulty_max(members))
-      excuse = {"more disks were damaged than the members tolerate", false};
     for (const auto& [node, loss] : run.storage.losses()) {
       if (!object.hosts.contains(node)) continue;
       // Every peer could have told it, so another member's trouble is no excuse.

@@ -141,7 +141,6 @@ void StorageFaults::replace(PrincipalId node, Disk disk) {
 void StorageFaults::on_loss(PrincipalId node, DataLoss found, PrincipalSet witnesses) {
   const Redundancy left = without(node);
   ever_damaged_.insert(node);
-  for (const InstanceRoute& route : tables_of(node).instances) damaged_in_[route.id].insert(node);
   losses_.emplace(node, DiskLoss{world_.disk(node), &tables_of(node), found, std::move(witnesses)});
   for (auto& [other, loss] : losses_) {
     loss.redundancy = std::max(loss.redundancy, left);

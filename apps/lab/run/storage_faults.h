@@ -65,8 +65,6 @@ class StorageFaults {
   /// The nodes that have not been repaired yet.
   PrincipalSet damaged() const;
   const PrincipalSet& ever_damaged() const { return ever_damaged_; }
-  /// The nodes whose disks were damaged while they had the instance.
-  const PrincipalSet& damaged_in(InstanceId instance) { return damaged_in_[instance]; }
   std::map<PrincipalId, DiskLoss>& losses() { return losses_; }
   void on_notes(const std::vector<NodeOutput::Noted>& notes);
   /// Notices nodes that have recovered. To be called from an alarm.
@@ -97,7 +95,6 @@ class StorageFaults {
   World& world_ = cluster_.world();
   PrincipalSet candidates_;
   PrincipalSet ever_damaged_;
-  std::map<InstanceId, PrincipalSet> damaged_in_;
   bool members_change_;
   std::function<Redundancy(PrincipalId)> without_;
   bool has_shrunk_ = false;  ///< To fewer than three members, of which one is no minority.
