@@ -123,6 +123,12 @@ authentication = [{{ from = "*", mechanisms = ["hmac_sha256"] }}]
             if found != str(self.clients_max(index)):
                 raise RuntimeError(f"r{index} has clients_max = {found}, unlike its own file")
 
+    def check_client_control(self, index: int) -> None:
+        for command in ("KILL TYPE pubsub", "KILL ID 999999999", "PAUSE 0", "UNPAUSE"):
+            reply = str(ask(self.ports[index], f"CLIENT {command}"))
+            if reply not in ("0", "OK"):
+                raise RuntimeError(f"r{index} answered CLIENT {command} with {reply}")
+
 
 class Writer(threading.Thread):
     """Appends increasing numbers to its own list, through one node."""
@@ -169,6 +175,8 @@ class Upgrade:
             for writer in self.writers:
                 writer.await_progress(self.writes_per_step)
             self.cluster.check_settings()
+            if build == self.new:
+                self.cluster.check_client_control(index)
 
     def replace_members(self) -> None:
         """The second node is also rolled back once, which must work until the last is upgraded."""

@@ -124,7 +124,7 @@ bool PeerQueries::on_frame(PrincipalId from, ByteView frame) {
                  (std::holds_alternative<std::int64_t>(answer->value) && is_authentic()))) {
     round.answers.push_back(*std::move(answer));
     round.unconfirmed.erase(from);
-  } else if (answer && std::holds_alternative<CommandReply::Failure>(answer->value)) {
+  } else if (answer && !std::holds_alternative<std::int64_t>(answer->value)) {
     round.unable.insert(from);
   }
   if (round.is_over(SteadyClock::now())) finish(number);
