@@ -112,7 +112,7 @@ def parse_options() -> argparse.Namespace:
     known = CLIENTS + FURTHER_CLIENTS
     add("names", nargs="*", help="of: " + " ".join(known))
     add("--all", action="store_true", help="without names, also run the Go, PHP and Java clients")
-    add("--all-primaries", action="store_true", help="set [resp] all_primaries")
+    add("--compatibility", help="that key of [resp] (default with --all: valkey-9)")
     add("--build", type=Path, default=Path("build"), help="the folder with bin/ and plugins/")
     add("--faults", nargs="+", choices=["kill", "cut-off", "pause"], default=["kill", "pause"])
     add("--patience", type=float, default=120, help="seconds in which a client must continue")
@@ -137,10 +137,10 @@ def main() -> int:
         print("SKIPPED: the clients are not installed; ./dev test e2e installs them")
         return 3
     nodes = (PartitionableParley if "cut-off" in options.faults else Parley)(options.build)
-    if options.all:
+    if options.compatibility:
+        nodes.with_resp(f'compatibility = "{options.compatibility}"')
+    elif options.all:
         nodes.like_valkey()
-    if options.all_primaries:
-        nodes.with_resp("all_primaries = true")
     with running(nodes) as servers, contextlib.ExitStack() as stack:
         clients = [
             stack.enter_context(contextlib.closing(Client(name, servers, options.build)))

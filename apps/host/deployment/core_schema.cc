@@ -287,9 +287,8 @@ constexpr parley_field resp_fields[] = {
     {"on_outage", type_choice, 0, "error", 0, 0,
      "Whether a command that the cluster cannot answer gets an error or closes its connection."},
     {"compatibility", type_choice, 0, "redis-7", 0, 0,
-     "The server whose replies and identity clients get, where Redis 7.0 and Valkey 9 differ."},
-    {"all_primaries", PARLEY_FIELD_BOOL, 0, "false", 0, 0,
-     "Announce every available member as a primary, for Cluster clients that never ask a replica."},
+     "The server whose replies and identity clients get, where Redis 7.0 and Valkey 9 differ. "
+     "valkey-9-cluster also announces every member as a primary."},
     {"clients_max", PARLEY_FIELD_INT, 0, "10000", 1, 1'000'000,
      "Maximum number of client connections per node."},
     {"bulk_max", PARLEY_FIELD_SIZE, 0, "64MiB", 1024, std::int64_t{64} << 20,
@@ -350,7 +349,7 @@ constexpr std::string_view link_kinds[] = {"tcp", "tls", "udp", "multicast"};
 constexpr std::string_view log_levels[] = {"trace", "debug", "info", "warn", "error"};
 constexpr std::string_view log_formats[] = {"text", "json"};
 constexpr std::string_view outage_responses[] = {"error", "close"};
-constexpr std::string_view compatible_servers[] = {"redis-7", "valkey-9"};
+constexpr std::string_view compatible_servers[] = {"redis-7", "valkey-9", "valkey-9-cluster"};
 
 }  // namespace
 

@@ -22,8 +22,8 @@ void read_keys(TableReader& table, RespSettings& resp) {
   resp.login_timeout = duration_of(table, "login_timeout");
   resp.ordered_pipelines = table.boolean("ordered_pipelines");
   resp.closes_on_outage = table.text("on_outage") == "close";
-  resp.like_valkey = table.text("compatibility") == "valkey-9";
-  resp.all_primaries = table.boolean("all_primaries");
+  resp.like_valkey = table.text("compatibility").starts_with("valkey-9");
+  resp.all_primaries = table.text("compatibility") == "valkey-9-cluster";
   resp.auth_file = table.text("auth_file");
   resp.tls_certificate_file = table.text("tls_certificate_file");
   resp.tls_key_file = table.text("tls_key_file");
