@@ -31,6 +31,7 @@ struct ClientInfo {
   std::int64_t redirect = -1;  ///< As CLIENT GETREDIR answers.
   std::size_t watched_keys = 0;
   bool takes_redirects = false;
+  bool is_read_only = false;
   // Of the socket.
   int descriptor = -1;
   Duration age{};
@@ -46,6 +47,7 @@ struct ClientInfo {
     if (queued) letters += 'x';
     if (blocked) letters += 'b';
     if (redirect >= 0) letters += 't';
+    if (is_read_only) letters += 'r';
     return letters.empty() ? "N" : letters;
   }
 };

@@ -383,6 +383,7 @@ class Session {
   std::string name_;
   std::string library_name_;
   std::string library_version_;
+  bool is_read_only_ = false;     ///< READONLY, which only CLIENT LIST and its filters heed.
   bool takes_redirects_ = false;  ///< CLIENT CAPA redirect. No node ever sends one.
 };
 

@@ -45,7 +45,8 @@ ClientInfo Session::info() const {
       .user = login_.name(),
       .redirect = tracking_.redirect(),
       .watched_keys = transaction_.watched().size(),
-      .takes_redirects = takes_redirects_};
+      .takes_redirects = takes_redirects_,
+      .is_read_only = is_read_only_ && facts_.like_valkey};
 }
 
 CommandReply Session::client_info() {

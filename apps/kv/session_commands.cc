@@ -80,6 +80,7 @@ CommandReply Session::answer_own(const Consultation& asked) {
     case Id::WaitForSync:
       return answer_waitaof(host_.cluster_view(), words);
     case Id::ReadMode:
+      is_read_only_ = equal_words(words[0], "READONLY");
       return ok_reply();
     case Id::Status:
       return status();
@@ -240,6 +241,7 @@ void Session::reset() {
   branch_ = 0;
   database_ = 0;
   name_.clear();
+  is_read_only_ = false;
   protocol_ = Protocol::Resp2;
   replies_ = Replies::On;
   authenticated_ = facts_.password.empty();

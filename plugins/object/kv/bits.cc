@@ -214,6 +214,10 @@ CommandReply run_bitpos(Call& call) {
   if (!wanted) return not_an_integer();
   if (*wanted != 0 && *wanted != 1) return error("The bit argument must be 1 or 0.");
   const bool bit = *wanted == 1;
+  // Valkey checks the unit before the end.
+  if (call.moment.like_valkey && call.words.size() == 6 && parse_integer(call.words[3]) &&
+      !is_word(call.words[5], "bit") && !is_word(call.words[5], "byte"))
+    return syntax_error();
   if (auto wrong = check_range_first(call, call.words.subspan(3))) return *std::move(wrong);
   const Entry* const entry = call.keys.find(call.words[1]);
   if (entry == nullptr) return {std::int64_t{bit ? -1 : 0}};

@@ -163,10 +163,11 @@ CommandReply run_set(Call& call) {
 
 CommandReply run_msetex(Call& call) {
   const std::int64_t count = parse_integer(call.words[1]).value_or(0);
-  if (count < 1)
+  if (count < 1 || (call.moment.like_valkey && count > INT32_MAX))
     return error(call.moment.like_valkey ? "invalid numkeys value or out of range"
                                          : "invalid numkeys value");
-  if (count > std::ssize(call.words) / 2 - 1) return error("wrong number of key-value pairs");
+  if (count > std::ssize(call.words) / 2 - 1)
+    return call.moment.like_valkey ? syntax_error() : error("wrong number of key-value pairs");
   const Words pairs = call.words.subspan(2, 2 * static_cast<std::size_t>(count));
   SetOptions options;
   if (!options.parse(call.words.subspan(2 + pairs.size()), false) || options.get)

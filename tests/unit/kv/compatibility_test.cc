@@ -22,6 +22,7 @@ TEST_F(CompatibilityTest, TheSettingChoosesTheReply) {
       {"ZADD z 1.1 a; BZPOPMIN z 0", "$18 1.1000000000000001", "$3 1.1"},
       {"WATCH z; MULTI; ZINCRBY z 1.1 a; EXEC", "$18 1.1000000000000001", "$3 1.1"},
       {"MULTI; MULTI; EXEC", "*0", "-EXECABORT"},
+      {"READONLY; CLIENT INFO", "flags=N", "flags=r"},
       {"SET k a; BITCOUNT k 0", "-ERR syntax", ":3"},
       {"SET k a; WATCH k; SWAPDB 1 2; MULTI; EXEC", "*-1", "*0"},
       {"WATCH k; SWAPDB 0 1; MULTI; EXEC", "*-1", "*0"},
