@@ -7,7 +7,7 @@
 #include <cmath>
 #include <string_view>
 
-#include "plugins/kit/object/valkey_compatibility.h"
+#include "core/api/valkey_compatibility.h"
 
 namespace parley::resp {
 namespace {

@@ -36,8 +36,8 @@
 #include "core/api/call.h"
 #include "core/api/object.h"
 #include "core/api/plugin.h"
+#include "core/api/valkey_compatibility.h"
 #include "core/objects/session_object.h"
-#include "plugins/kit/object/valkey_compatibility.h"
 
 namespace parley::resp {
 

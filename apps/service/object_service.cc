@@ -4,14 +4,15 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/service/adapted_commands.h"
 #include "apps/service/comparison/state_comparison.h"
 #include "apps/service/disk/space_claim.h"
 #include "apps/service/encoded_call.h"
 #include "apps/service/handovers.h"
 #include "apps/service/resp_settings.h"
+#include "core/api/valkey_compatibility.h"
 #include "core/objects/diversion.h"
 #include "core/objects/engine.h"
-#include "plugins/kit/object/valkey_compatibility.h"
 
 namespace parley {
 namespace {
@@ -296,6 +297,7 @@ void ObjectService::advance(const SharedPending& pending, Duration now, bool has
   const ReplicaSupervisor* const supervisor = supervisor_of(request.instance);
   if (waits_for_time && supervisor != nullptr && !supervisor->takes_commands())
     return hold(pending);
+  adapt_call(*this, pending->request);
   if (admit(pending, now, has_queued)) send(pending, left);
 }
 
@@ -448,6 +450,7 @@ void ObjectService::stamp_invoked(ServiceRequest& request) {
   // A branch is logged anyway, so its reads can log the time at their first attempt.
   const bool ticks = called.commands()->has_tick() && called.empty_object()->reads_only(*command);
   Bytes method = ticks ? resp::encode_tick(*command) : to_bytes(*command);
+  if (auto adapted = adapted_command(*this, request.instance, method)) method = *std::move(adapted);
   if (mutation() != ServiceMutation::UnstampedCommand) {
     resp::restamp(method, command_stamp(*this, request.instance));
   }

@@ -20,15 +20,13 @@ set(store_headers store store_damage recovered_records settings_advice)
 set(program_headers program agents_program recovered_records restart_observer kit/agent kit/role)
 set(object_headers object command configuration managed_object oracle presence role_object
     convertible_object preparing_object event_source reply_syntax kit/object partitioned_object
-    roster)
+    roster valkey_compatibility versioned_object)
 set(component_headers component hierarchy integer_set)
 
 file(GLOB_RECURSE headers RELATIVE ${ROOT}
   ${ROOT}/core/base/*.h ${ROOT}/core/api/*.h ${ROOT}/plugins/kit/*.h)
 # The C interface has a version number instead of a digest.
 list(REMOVE_ITEM headers core/api/parley_c_plugin.h)
-# Only the built-in kv uses this header, so it must not invalidate the builds of other plugins.
-list(REMOVE_ITEM headers plugins/kit/object/valkey_compatibility.h)
 foreach(header IN LISTS headers)
   parley_header_tokens(${ROOT}/${header} tokens)
   string(SHA256 digest_of_${header} "${tokens}")

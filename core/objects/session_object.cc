@@ -3,7 +3,7 @@
 
 #include <algorithm>
 
-#include "core/objects/method_clock.h"
+#include "core/objects/logged_reads.h"
 
 namespace parley {
 namespace {
@@ -296,9 +296,10 @@ Bytes SessionObject::apply_inner(ByteView method) {
 Bytes SessionObject::apply_with_settings(const SettingsChange& change, ByteView method) {
   require_cluster_version(change.version, supported_);
   if (settings().is_changed_by(change)) {
-    if (reads_only(method)) {
+    const std::uint32_t version = std::max(change.version, settings().version());
+    if (reads_only_at(*this, method, version)) {
       // A read is not logged, so it must leave the settings alone.
-      inner_->set_cluster_version(std::max(change.version, settings().version()));
+      inner_->set_cluster_version(version);
       Bytes result = apply_bare(method);
       inner_->set_cluster_version(settings().version());
       return result;
@@ -349,7 +350,7 @@ Bytes SessionObject::apply_bare(ByteView method) {
     return {};
   }
   if (is_frozen() && kind != MethodKind::OpenSession && !decode_announce_method(method) &&
-      !decode_mark(method) && !reads_only(method)) {
+      !decode_mark(method) && !reads_only_at(*this, method, settings().version())) {
     return to_bytes(frozen_result);
   }
   if (kind == MethodKind::Memoised) return apply_memoised(method);
@@ -564,13 +565,19 @@ bool SessionObject::replaces_state(ByteView method) const {
 }
 
 std::uint64_t SessionObject::stamp_of(ByteView method) const {
+  std::uint64_t flags = stamp_provisional_bit | stamp_deferrable_bit;
+  if (const auto* const versioned = dynamic_cast<const VersionedObject*>(inner_.get())) {
+    const std::optional<MethodWithSettings> outer = decode_with_settings(method);
+    flags |= versioned->stamp_flags_at(
+        std::max(outer ? outer->change.version : 0, settings().version()));
+  }
   method = without_settings(method);
   if (managed() == nullptr || decode_announce_method(method)) return 0;
   std::optional<ByteView> inner =
       kind_of(method) || decode_identified_method(method) ? inner_method(method) : method;
   if (const auto piece = decode_piece_method(method); piece && piece->offset == 0)
     inner = piece->bytes;
-  return inner ? Reader{*inner}.varint() & ~(stamp_provisional_bit | stamp_caller_bits) : 0;
+  return inner ? Reader{*inner}.varint() & ~flags : 0;
 }
 
 std::optional<Bytes> SessionObject::partition(ByteView method) const {

@@ -118,7 +118,7 @@ const std::vector<Room>& rooms() {
        {"core", "oracle/hierarchy", "apps/assembly", "apps/checkers/trace", "apps/service",
         "apps/control", "apps/host"}},
       {"apps/host/redis", {"core", "apps/service", "apps/control", "apps/kv", "apps/host"}},
-      {"apps/kv", {"core/api", "core/kernel", "core/objects", "plugins/kit", "apps/service"}},
+      {"apps/kv", {"core/api", "core/kernel", "core/objects", "apps/service"}},
       {"apps/host/revision", {"core", "apps/service", "apps/control", "apps/host"}},
       {"apps/host/startup",
        {"core", "apps/control", "apps/assembly", "apps/service", "apps/host", "apps/kv",

@@ -6,6 +6,7 @@
 
 #include "apps/assembly/runners/runner_notes.h"
 #include "core/objects/engine.h"
+#include "core/objects/method_clock.h"
 #include "plugins/kit/backend/branches.h"
 
 namespace parley {
@@ -296,7 +297,9 @@ void ByzantineClient::make_call(std::vector<Push> pushes, Effects& effects) {
   const auto* sessions = dynamic_cast<const SessionObject*>(&initial_);
   std::uint64_t time = now_.clock_ms;
   for (const Push& push : pushes) {
-    const std::uint64_t stamp = sessions == nullptr ? 0 : sessions->stamp_of(push.method);
+    // The initial state does not know the flags of later cluster versions.
+    const std::uint64_t stamp =
+        sessions == nullptr ? 0 : sessions->stamp_of(push.method) & ~stamp_caller_bits;
     // Replicas refuse a method with an absurd stamp, and serve the others of its call.
     if (stamp <= clock_ms_max) time = std::max(time, stamp);
   }

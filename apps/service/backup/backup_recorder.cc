@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "apps/service/handover/methods.h"
-#include "plugins/kit/object/valkey_compatibility.h"
+#include "core/api/valkey_compatibility.h"
 
 namespace parley {
 namespace {

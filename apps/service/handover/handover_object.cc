@@ -2,6 +2,7 @@
 #include "apps/service/handover/handover_object.h"
 
 #include "core/objects/diversion.h"
+#include "core/objects/logged_reads.h"
 #include "plugins/kit/object/divisible_object.h"
 
 namespace parley {
@@ -134,7 +135,7 @@ Bytes HandoverObject::refusal() const {
 void HandoverObject::record(ByteView method) {
   if (status_.stage != HandoverStage::Copying && status_.stage != HandoverStage::Sealed) return;
   if (is_frozen()) return reset(HandoverStage::Serving, status_.successor, CancelReason::Frozen);
-  if (SessionObject::reads_only(method) || decode_mark(method)) return;
+  if (reads_only_at(*this, method, settings().version()) || decode_mark(method)) return;
   Bytes size;
   Writer{size}.u32(static_cast<std::uint32_t>(method.size()));
   buffer_.append(size);

@@ -18,7 +18,7 @@
 #include <vector>
 
 #include "core/api/managed_object.h"
-#include "plugins/kit/object/valkey_compatibility.h"
+#include "core/api/valkey_compatibility.h"
 #include "plugins/object/kv/collection.h"
 #include "plugins/object/kv/deletions.h"
 #include "plugins/object/kv/entry_cache.h"

@@ -172,6 +172,25 @@ bool KeyValues::reads_only(ByteView method) const {
   return command == nullptr || only_reads(command->words);
 }
 
+bool KeyValues::reads_only_at(ByteView method, std::uint32_t version) const {
+  const auto read = read_method(method);
+  const auto* command = std::get_if<CommandView>(&read);
+  // Release 0.3.0 gave the answer of its own version for all earlier ones too.
+  return command == nullptr ||
+         (command->stamp_ms & stamp_valkey_bit & ~stamp_flags_at(version)) != 0 ||
+         only_reads(command->words, std::max(version, version_with_waits));
+}
+
+std::optional<Bytes> KeyValues::adapted_to(ByteView method, std::uint32_t version) const {
+  if (version >= version_with_valkey_data || !rdb::may_have_narrow_payloads(method))
+    return std::nullopt;
+  const auto read = read_method(method);
+  const auto* const command = std::get_if<CommandView>(&read);
+  if (command == nullptr) return std::nullopt;
+  return rdb::with_wide_payloads(*command, large_method_size_max - method.size(),
+                                 meter_for(State{.cluster_version = version}));
+}
+
 std::optional<Bytes> KeyValues::partition(ByteView method) const {
   const auto read = read_method(method);
   const auto* command = std::get_if<CommandView>(&read);

@@ -15,6 +15,7 @@
 #include "core/api/managed_object.h"
 #include "core/api/partitioned_object.h"
 #include "core/api/preparing_object.h"
+#include "core/api/versioned_object.h"
 #include "plugins/kit/object/divisible_object.h"
 #include "plugins/object/kv/rdb/file.h"
 #include "plugins/object/kv/snapshot.h"
@@ -27,6 +28,7 @@ class KeyValues final : public ManagedObject,
                         public EventSource,
                         public PartitionedObject,
                         public PreparingObject,
+                        public VersionedObject,
                         public valkey::Replica {
  public:
   KeyValues() = default;
@@ -55,6 +57,11 @@ class KeyValues final : public ManagedObject,
 
   /// True of what can only be answered with an error, too. Not of PARLEY.TICK.
   bool reads_only(ByteView method) const override;
+  bool reads_only_at(ByteView method, std::uint32_t version) const override;
+  std::uint64_t stamp_flags_at(std::uint32_t version) const override {
+    return version < valkey::cluster_version ? 0 : stamp_valkey_bit;
+  }
+  std::optional<Bytes> adapted_to(ByteView method, std::uint32_t version) const override;
   /// The one key that all of the method is about, in any database.
   std::optional<Bytes> partition(ByteView method) const override;
   std::uint64_t vacant_from_ms() const override;
@@ -109,6 +116,11 @@ class KeyValues final : public ManagedObject,
   std::unique_ptr<ForeignFileWriter> valkey_file_writer() const override {
     State copy = state_;
     copy.writes_for_valkey = true;
+    return rdb::file_writer(copy);
+  }
+  std::unique_ptr<ForeignFileWriter> narrow_file_writer() const override {
+    State copy = state_;
+    copy.writes_narrow_listpacks = true;
     return rdb::file_writer(copy);
   }
   valkey::ExpiredCounts expired_counts() const override { return state_.expired; }

@@ -70,7 +70,7 @@ CommandReply restore_payload(Call& call, ByteView body, const ValueRules& rules,
       call.state.memory_used() - (old == nullptr ? 0 : call.state.charge_of(*old));
   const std::uint64_t room = std::max(call.state.quota, call.state.memory_used()) - others;
   Input in{body, &call.meter};
-  // Below that version, the leader has converted the others (wide_payloads.h).
+  // Below that version, the others were converted before they were logged (wide_payloads.h).
   if (call.state.cluster_version < version_with_valkey_data) in.assume_wide_back_lengths();
   const auto encoding = static_cast<Encoding>(in.byte());
   Value value = read_value(

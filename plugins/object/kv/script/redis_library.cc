@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <vector>
 
-#include "plugins/kit/object/valkey_compatibility.h"
+#include "core/api/valkey_compatibility.h"
 #include "plugins/object/kv/script/libraries.h"
 
 namespace parley::kv::script {

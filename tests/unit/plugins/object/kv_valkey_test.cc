@@ -3,6 +3,7 @@
 // Methods with stamp_valkey_bit, and the data that only cluster version 6 has.
 #include <fstream>
 
+#include "core/objects/session_object.h"
 #include "tests/support/directories.h"
 #include "tests/unit/plugins/object/kv_script_fixture.h"
 
@@ -64,6 +65,43 @@ TEST_F(KvValkeyTest, RestoreReadsANarrowPayloadWithoutALeader) {
     replica->apply(
         encode_command({1, {"restore", "t", "0", std::get<std::string>(payload.value)}}));
   EXPECT_TRUE(say("xrange t - +") == say("xrange s - +"));
+
+  KeyValues older{State{.cluster_version = 5}};
+  const Bytes restore =
+      encode_command({1, {"restore", "s", "0", std::get<std::string>(payload.value)}});
+  older.apply(older.adapted_to(restore, 5).value());
+  const Bytes range = encode_command({1, {"xrange", "s", "-", "+"}});
+  EXPECT_TRUE(older.apply(range) == leader.apply(range));
+}
+
+TEST_F(KvValkeyTest, TheNewFormsOfWritesCountAsReadsAtVersion5) {
+  const Command writes[] = {{1, *split_words("parley.batch 5 parley.exec 0 2 incr n")},
+                            {1 | stamp_valkey_bit, {"incr", "n"}}};
+  for (const Command& write : writes) {
+    SessionObject replica{std::make_unique<KeyValues>()};
+    const Bytes method = plain_method(encode_command(write));
+    EXPECT_FALSE(replica.reads_only(method));
+    // Release 0.3.0 ignores the settings in front of a read.
+    replica.apply(method_with_settings({.version = 5}, method));
+    EXPECT_EQ(replica.settings().version(), 1U);
+    replica.apply(method_with_settings({.version = 6}, method));
+    EXPECT_EQ(replica.settings().version(), 6U);
+  }
+}
+
+TEST_F(KvValkeyTest, TheFlagIsPartOfTheTimeAtVersion5) {
+  SessionObject replica{std::make_unique<KeyValues>()};
+  const Bytes method = plain_method(encode_command({7 | stamp_valkey_bit, {"incr", "n"}}));
+  EXPECT_EQ(replica.stamp_of(method_with_settings({.version = 5}, method)), 7 | stamp_valkey_bit);
+  EXPECT_EQ(replica.stamp_of(method_with_settings({.version = 6}, method)), 7U);
+  replica.apply(method_with_settings({.version = 6}, method));
+  EXPECT_EQ(replica.stamp_of(method), 7U);
+}
+
+TEST_F(KvValkeyTest, WrongArgumentsGetTheErrorsOfValkey) {
+  EXPECT_MENTIONS(say("bitpos s 0 1 x y"), "syntax error");
+  EXPECT_MENTIONS(say("msetex 2 k v"), "syntax error");
+  EXPECT_MENTIONS(say("msetex 2147483648 k v"), "invalid numkeys");
 }
 
 TEST_F(KvValkeyTest, Version5RefusesTheNewDataAndTheirFormatStays) {

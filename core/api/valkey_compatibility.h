@@ -2,7 +2,7 @@
 //
 // What the Redis port and its object share under `[resp] compatibility = "valkey-9"`. The node that
 // takes a command marks it with stamp_valkey_bit. The choice is thus in the log, and replicas agree
-// whatever their own settings are. This is no interface for other plugins.
+// whatever their own settings are.
 #pragma once
 
 #include <algorithm>
@@ -75,6 +75,8 @@ class Replica {
   virtual std::uint64_t volatile_hashes_count(std::size_t database) const = 0;
   /// Writes an RDB file that Valkey 9.1 loads.
   virtual std::unique_ptr<ForeignFileWriter> valkey_file_writer() const = 0;
+  /// Like foreign_file_writer, but with the listpacks of Redis 8.8 and Valkey 9.1.
+  virtual std::unique_ptr<ForeignFileWriter> narrow_file_writer() const = 0;
 
  protected:
   ~Replica() = default;
