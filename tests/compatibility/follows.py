@@ -124,7 +124,7 @@ class Trial(contextlib.ExitStack):
 
     def expect_export(self, product: str, expected: dict[str, object]) -> None:
         folder = self.cluster.folder
-        form = "rdb-valkey" if product == "valkey" else "rdb-narrow"
+        form = "rdb-valkey" if product == "valkey" else "rdb"
         command = self.objects("export", str(folder / "dump.rdb"), "--format", form)
         subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
         found = content(self.server("--dir", str(folder), product=product).port)
@@ -202,7 +202,10 @@ def a_source_shuts_down_without_waiting(trial: Trial) -> None:
 def valkey_loads_payloads_and_downloads(trial: Trial) -> None:
     writes = [["XADD", "s", "*", "f", "x" * size, "g", "y"] for size in (16_378, 2_097_146)]
     writes += [line.split() for line in ("HSET h a 1 b 2", "HEXPIRE h 9999 FIELDS 1 a")]
-    pipeline(trial.port, [["FLUSHALL"], *writes])
+    source = trial.server()
+    pipeline(source.port, writes)
+    trial.follow(source)
+    trial.finish()
     folder = trial.cluster.folder
     cli = ["redis-cli", "-p", str(trial.port)]
     subprocess.run([*cli, "--rdb", folder / "dump.rdb"], check=True, capture_output=True)
@@ -214,6 +217,7 @@ def valkey_loads_payloads_and_downloads(trial: Trial) -> None:
     for server in (loaded, restored):
         for read in ("XRANGE s - +", "XREVRANGE s + -", "HPEXPIRETIME h FIELDS 2 a b"):
             expect(ask(server.port, read) == ask(trial.port, read), True)
+    trial.expect_export("redis", content(source.port))
 
 
 def shards_and_users_are_copied(trial: Trial) -> None:

@@ -6,6 +6,7 @@
 
 #include "apps/host/node/object_call.h"
 #include "apps/host/os/log.h"
+#include "apps/service/resp_settings.h"
 #include "apps/service/transfer/export_parts.h"
 
 namespace parley {
@@ -46,7 +47,8 @@ class StateExports::Export final : public HttpBodyStream,
         job_(objects.background()),
         object_(request.object),
         respond_(request.respond),
-        parts_(std::in_place, state, request.is_foreign) {
+        parts_(std::in_place, state, request.is_foreign,
+               resp_of(objects.tables().deployment).like_valkey) {
     job_.pin(object_, [this] {
       cancel(
           "an export was ended, because the data that clients have changed since it began takes "

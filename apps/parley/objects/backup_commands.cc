@@ -8,8 +8,10 @@
 #include "apps/host/backup/backup_time.h"
 #include "apps/parley/objects/backup_selection.h"
 #include "apps/parley/objects/import_command.h"
+#include "apps/parley/objects/rdb_tail.h"
 #include "apps/parley/objects/state_file.h"
 #include "apps/parley/progress_line.h"
+#include "apps/service/resp_settings.h"
 
 namespace parley {
 namespace {
@@ -85,16 +87,18 @@ Result<RestoredState> replay_backup(const BackupRequest& request, Served& served
 int write_restored(const Served& served, const SessionObject& state, const std::string& file,
                    const std::string& description) {
   const bool is_rdb = file.ends_with(".rdb") && has_foreign_format(state.inner(), "rdb");
-  ExportParts parts{state, is_rdb};
+  ExportParts parts{state, is_rdb, resp_of(served.deployment()).like_valkey};
   while (parts.measure_part()) {
   }
-  const NextPart next = [&] { return parts.next(); };
+  RdbTail tail;
+  const NextPart next = [&] { return tail.add(parts.next()); };
   const StateFileHead head{served.object().object.name, served.object().name,
                            served.deployment().name, parts.size()};
   ExportOutput out{file};
   Status stored = is_rdb ? copy_export(next, parts.size(), out) : write_state_file(head, next, out);
   if (stored) stored = out.commit();
   if (!stored) return fail(stored.error());
+  if (is_rdb) tail.warn_if_unportable();
   fmt::print(report_stream_for(file), "{}: {}\n", file, description);
   return exit_code::ok;
 }

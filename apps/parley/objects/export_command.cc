@@ -1,47 +1,24 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // `parley objects export`: copies the stream that a node sends into a file or a pipe.
+#include "apps/parley/objects/rdb_tail.h"
 #include "apps/parley/objects/served_object.h"
 #include "apps/parley/objects/state_file.h"
 #include "apps/parley/progress_line.h"
 #include "apps/text/quantity.h"
-#include "core/text/text.h"
 
 namespace parley {
 namespace {
 
 constexpr int export_attempts_max = 3;
 
-/// Keeps the end of an RDB file, where the writer names a key that only some servers can load.
-class RdbTail {
- public:
-  void add(ByteView part) {
-    bytes_ += text_of(part.last(std::min(part.size(), size_max)));
-    bytes_.erase(0, bytes_.size() - std::min(bytes_.size(), size_max));
-  }
+/// A node writes the RDB encoding of its own compatibility setting, and this process all others.
+bool names_encoding(ExportFormat format) {
+  return format == ExportFormat::ValkeyRdb || format == ExportFormat::NarrowRdb ||
+         format == ExportFormat::WideRdb;
+}
 
-  Status check_portable() const {
-    constexpr std::string_view field = "\xFA\x15%needs-wide-listpacks";
-    constexpr std::size_t end_size = 9;
-    const std::size_t at = bytes_.find(field);
-    if (at == std::string::npos) return {};
-    Reader rest{view_of(bytes_).subspan(at + field.size())};
-    const std::string_view key = rest.text();
-    if (rest.remaining() != end_size) return {};
-    return Error{ErrorCode::Configuration,
-                 "the stream " + printable(key) +
-                     " has a field or value of 16378 or 2097146 bytes, which servers encode in two "
-                     "incompatible ways; pass `--format rdb-narrow` for Redis 8.8, `--format "
-                     "rdb-valkey` for Valkey 9.1, "
-                     "or `--format rdb-wide` for earlier servers"};
-  }
-
- private:
-  static constexpr std::size_t size_max = 128;
-  std::string bytes_;
-};
-
-/// The key that makes a private copy of the object write this format; null if a node writes it.
+/// The key that makes a private copy of the object write this format; null if it needs none.
 const char* converter_setting(ExportFormat format) {
   if (format == ExportFormat::ValkeyRdb) return "writes_for_valkey";
   return format == ExportFormat::NarrowRdb ? "writes_narrow_listpacks" : nullptr;
@@ -49,8 +26,7 @@ const char* converter_setting(ExportFormat format) {
 
 /// Returns the size to report. `converter` is null for Parley's own format.
 Result<std::uint64_t> receive_export(const Served& served, HttpBodyStream& stream,
-                                     const RdbConverter* converter, ExportFormat format,
-                                     ExportOutput& out) {
+                                     const RdbConverter* converter, ExportOutput& out) {
   ProgressLine progress{"exporting the state"};
   std::string start;
   while (start.size() < rdb_magic.size()) {
@@ -80,15 +56,13 @@ Result<std::uint64_t> receive_export(const Served& served, HttpBodyStream& strea
   const Status copied = converter != nullptr ? copy_export(next, stream.size(), out)
                                              : write_state_file(head, next, out);
   if (!copied) return copied.error();
-  if (converter != nullptr && format != ExportFormat::WideRdb) {
-    if (const Status portable = tail.check_portable(); !portable) return portable.error();
-  }
+  if (converter != nullptr) tail.warn_if_unportable();
   return stream.size();
 }
 
 int export_to(Served& served, const std::string& file, const RdbConverter* converter,
               ExportFormat format) {
-  const bool node_converts = converter != nullptr && converter_setting(format) == nullptr;
+  const bool node_converts = converter != nullptr && !names_encoding(format);
   for (int attempt = 1;; ++attempt) {
     ExportOutput out{file};
     if (!out.status()) return fail(out.status().error());
@@ -96,8 +70,7 @@ int export_to(Served& served, const std::string& file, const RdbConverter* conve
       return served.client().download(node_converts ? "state?format=rdb" : "state");
     });
     if (answer.status != 200) return served.fail_with(answer, "cannot read its state");
-    const Result<std::uint64_t> size =
-        receive_export(served, *answer.stream, converter, format, out);
+    const Result<std::uint64_t> size = receive_export(served, *answer.stream, converter, out);
     if (!size && size.error().code == ErrorCode::Unavailable) {
       if (attempt < export_attempts_max && !is_stream_path(file)) continue;
       return fail(exit_code::unavailable,

@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "core/api/valkey_compatibility.h"
+
 namespace parley {
 namespace {
 
@@ -30,12 +32,15 @@ bool has_foreign_format(const Object& object, std::string_view format) {
   return convertible != nullptr && convertible->foreign_format() == format;
 }
 
-ExportParts::ExportParts(const SessionObject& state, bool is_foreign) : watch_(state.watch()) {
+ExportParts::ExportParts(const SessionObject& state, bool is_foreign, bool like_valkey)
+    : watch_(state.watch()) {
   const WatchedCall call{watch_, PluginEvent::Copy};
   if (is_foreign) {
     const auto& convertible = dynamic_cast<const ConvertibleObject&>(state.inner());
-    measured_ = convertible.foreign_file_writer();
-    produced_ = convertible.foreign_file_writer();
+    const auto* const newer =
+        like_valkey ? dynamic_cast<const valkey::Replica*>(&state.inner()) : nullptr;
+    for (auto* const pass : {&measured_, &produced_})
+      *pass = newer != nullptr ? newer->narrow_file_writer() : convertible.foreign_file_writer();
     return;
   }
   const ManagedObject* const managed = state.managed();

@@ -20,8 +20,10 @@ class ExportParts {
  public:
   static constexpr std::size_t part_size = std::size_t{128} << 10;
 
-  /// With `is_foreign`, the export is a file in the format of a ConvertibleObject.
-  explicit ExportParts(const SessionObject& state, bool is_foreign = false);
+  /// With `is_foreign`, the export is a file in the format of a ConvertibleObject. `like_valkey`
+  /// is the deployment's compatibility setting.
+  explicit ExportParts(const SessionObject& state, bool is_foreign = false,
+                       bool like_valkey = false);
 
   /// Measures one part. False: the size is now known, and `next` may be called.
   bool measure_part();

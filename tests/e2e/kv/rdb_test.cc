@@ -135,7 +135,7 @@ TEST_F(RdbTest, AFileOfRedisIsImportedExportedAndDownloaded) {
 
   folder("exported");
   EXPECT_THAT(objects("export", "exported/dump.rdb").output, HasSubstr("the stream 'big_stream'"));
-  EXPECT_FALSE(std::filesystem::exists(directory_ / "exported/dump.rdb"));
+  expect_redis_loads("exported");
   ASSERT_EQ(objects("export --format rdb-wide", "exported/dump.rdb").status, 0);
   expect_redis_loads("exported");
 
