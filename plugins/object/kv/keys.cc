@@ -6,6 +6,7 @@
 #include "plugins/object/kv/hash/hash.h"
 #include "plugins/object/kv/limits.h"
 #include "plugins/object/kv/packing.h"
+#include "plugins/object/kv/savepoint.h"
 #include "plugins/object/kv/stream/stream.h"
 
 namespace parley::kv {
@@ -47,6 +48,16 @@ Tree& State::database_to_change(std::size_t number) {
   if (number == 0) return tree;
   more_databases.resize(databases_count - 1);
   return more_databases[number - 1];
+}
+
+Tree& Keys::tree_to_change(std::string_view key) {
+  if (moment_.savepoint != nullptr) moment_.savepoint->keep(database_, key);
+  return state_.database_to_change(database_);
+}
+
+Tree& Keys::whole_tree_to_change() {
+  PARLEY_ASSERT(moment_.savepoint == nullptr);
+  return state_.database_to_change(database_);
 }
 
 bool Keys::outlives_first_deadline(const Entry& entry) const {
@@ -96,7 +107,7 @@ void Keys::put_made(std::string_view key, std::int64_t deadline_ms, Make&& make)
   note_change(key);
   const EntryPointer entry = make(++state_.version);
   const std::uint64_t hash = hash_of(key);
-  Tree& keys = tree_to_change();
+  Tree& keys = tree_to_change(key);
   const Tree::Cursor at = keys.lower_bound(hash, key);
   const bool replaces = at.is(hash, key);
   const bool was_stream = replaces && type_of(*at) == Type::Stream;
@@ -140,13 +151,14 @@ Entry* Keys::own(std::string_view key) {
   const std::uint64_t hash = hash_of(key);
   const Tree::Cursor at = tree().lower_bound(hash, key);
   if (!at.is(hash, key) || !is_live(*at)) return nullptr;
+  Tree& keys = tree_to_change(key);
   if (at->is_packed()) {
     const EntryPointer* const cached = state_.unpacked.find(*at);
     EntryPointer twin = cached == nullptr ? unpacked_twin(*at) : *cached;
     state_.unpacked.erase(*at);
-    tree_to_change().replace(at, std::move(twin));
+    keys.replace(at, std::move(twin));
   }
-  Entry& owned = tree_to_change().own(at);
+  Entry& owned = keys.own(at);
   if (owned.first_deadline_ms() <= expired_to_ms()) remove_expired_fields(owned, SIZE_MAX);
   return &owned;
 }
@@ -155,7 +167,7 @@ void Keys::pack(const Entry& owned) {
   if (!is_packable(owned)) return;
   EntryPointer packed = packed_twin(owned);
   state_.unpacked.put(*packed, EntryPointer{owned});
-  tree_to_change().put(hash_of(owned.key()), std::move(packed));
+  tree_to_change(owned.key()).put(hash_of(owned.key()), std::move(packed));
 }
 
 const Entry& Keys::twin_of(const Entry& packed) const {
@@ -172,7 +184,8 @@ bool Keys::hold_unpacked(std::string_view key) const {
 }
 
 void Keys::refresh_deadline(const Entry& owned) {
-  tree_to_change().refresh_deadline(tree().lower_bound(hash_of(owned.key()), owned.key()));
+  tree_to_change(owned.key())
+      .refresh_deadline(tree().lower_bound(hash_of(owned.key()), owned.key()));
 }
 
 void Keys::remove_expired_fields(Entry& owned, std::size_t count_max) {
@@ -208,7 +221,7 @@ void Keys::notify_expired(const Entry& entry) {
 
 void Keys::finish_change(Entry& owned, Tree::Size before) {
   note_change(owned.key());
-  tree_to_change().recount(before, owned);
+  tree_to_change(owned.key()).recount(before, owned);
   owned.set_version(++state_.version);
   if (owned.collection() != nullptr && !keeps_key(*owned.collection())) return remove(owned);
   moment_.over_ceiling |=
@@ -225,7 +238,7 @@ Entry& Keys::resize_string(std::string_view key, std::size_t size) {
     }
   }
   const std::uint64_t hash = hash_of(key);
-  Tree& keys = tree_to_change();
+  Tree& keys = tree_to_change(key);
   const bool is_new = entry == nullptr;
   const Entry* const old = is_new ? keys.find(hash, key) : nullptr;
   const EntryPointer expired = old == nullptr ? EntryPointer{} : EntryPointer{*old};
@@ -285,7 +298,7 @@ void Keys::remove(const Entry& entry) {
   volatile_hashes() -= volatile_count(entry);
   if (state_.has_collections()) ++state_.version;
   if (type_of(entry) == Type::Stream) signal(entry.key());
-  tree_to_change().erase(hash_of(entry.key()), entry.key());
+  tree_to_change(entry.key()).erase(hash_of(entry.key()), entry.key());
 }
 
 void Keys::clear() {
@@ -295,7 +308,7 @@ void Keys::clear() {
   if (state_.has_collections()) ++state_.version;
   if (tree().collections_count() > 0) state_.events.signal_all();
   note_change_of_all();
-  tree_to_change() = Tree{};
+  whole_tree_to_change() = Tree{};
   volatile_hashes() = 0;
 }
 
@@ -303,7 +316,7 @@ void Keys::swap_with(std::size_t other_database) {
   invalidate_all();
   note_change_of_all();
   Tree& other = state_.database_to_change(other_database);
-  std::swap(tree_to_change(), other);
+  std::swap(whole_tree_to_change(), other);
   std::swap(volatile_hashes(), state_.volatile_hashes[other_database]);
   ++state_.version;
   if (moment_.like_valkey) {
@@ -338,7 +351,7 @@ bool Keys::reclaim_one() {
     if (expired->last_deadline_ms() <= expired_to_ms()) {
       in(number).remove_expired(*expired);
     } else {
-      Tree& keys = state_.database_to_change(number);
+      Tree& keys = in(number).tree_to_change(expired->key());
       Entry& owned = keys.own(keys.lower_bound(hash_of(expired->key()), expired->key()));
       in(number).remove_expired_fields(owned, expired_fields_per_key);
       if (is_packable(owned)) keys.put(hash_of(owned.key()), packed_twin(owned));
@@ -352,7 +365,7 @@ void Keys::shift_times(std::int64_t by_ms, std::uint64_t after_version) {
   state_.waits.shift(by_ms);
   state_.audience.shift(by_ms);
   for (std::size_t number = 0; number < state_.databases_in_use(); ++number) {
-    Tree& keys = state_.database_to_change(number);
+    Tree& keys = in(number).whole_tree_to_change();
     if (state_.cluster_version >= version_with_waits) shift_collections(keys, by_ms, after_version);
     // An entry stays where it is until its own key is replaced.
     std::vector<const Entry*> entries;

@@ -34,6 +34,7 @@ namespace parley::kv {
 namespace script {
 class Preparation;
 }
+class Savepoint;
 
 /// Where the state stood when it logged the first of a run of provisional stamps.
 struct ProvisionalTime {
@@ -168,7 +169,8 @@ struct Moment {
   std::size_t batch_position = 0;   ///< Of the running command or transaction.
   /// The words of the whole method. Empty in a script, whose reads are not logged.
   std::span<const std::string_view> method{};
-  bool wants_tick = false;  ///< The method only reads, and must be repeated as a write.
+  bool wants_tick = false;         ///< The method only reads, and must be repeated as a write.
+  Savepoint* savepoint = nullptr;  ///< If it is not null, it must keep each key before a change.
 };
 
 /// A collection that a command reads.
@@ -282,7 +284,9 @@ class Keys {
   template <class T>
   friend class Edit;
 
-  Tree& tree_to_change() { return state_.database_to_change(database_); }
+  /// The caller changes only this key.
+  Tree& tree_to_change(std::string_view key);
+  Tree& whole_tree_to_change();
   std::int32_t& volatile_hashes() { return state_.volatile_hashes[database_]; }
   template <class Make>
   void put_made(std::string_view key, std::int64_t deadline_ms, Make&& make);

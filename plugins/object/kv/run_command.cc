@@ -9,6 +9,7 @@
 #include "plugins/object/kv/commands.h"
 #include "plugins/object/kv/limits.h"
 #include "plugins/object/kv/quota.h"
+#include "plugins/object/kv/savepoint.h"
 #include "plugins/object/kv/server/permissions.h"
 #include "plugins/object/kv/waiting.h"
 
@@ -208,10 +209,11 @@ bool watched_key_changed(const Call& call, const Transaction& transaction) {
 /// repeat it. Otherwise only that command fails. An exceeded budget always rolls it back, and so
 /// does a limit that earlier members of its batch have helped to reach.
 CommandReply run_transaction(Call& call, const Transaction& transaction) {
-  std::optional<State> before;
+  std::optional<Savepoint> before;
   Meter& meter = call.meter;
   if (!meter.hold(cost::word * 2 * transaction.watched.size())) return over_budget(meter);
-  if (call.moment.has_reply_limit || meter.is_limited()) before = call.state;
+  if (call.moment.has_reply_limit || meter.is_limited()) before.emplace(call, transaction);
+  if (transaction.commands.size() > 1) prefetch_keys(call.state, transaction.commands);
   CommandReply::Array replies;
   replies.reserve(std::min<std::uint64_t>(transaction.commands.size(),
                                           meter.memory_max() / cost::reply_item + 1));
@@ -223,12 +225,12 @@ CommandReply run_transaction(Call& call, const Transaction& transaction) {
         run_command(call.state, call.moment, words, Within::Transaction, call.keys.database()));
     const bool is_postponed = call.moment.batch_position > 0 && came_too_late(call, reply);
     if ((call.moment.script_refused || is_postponed) && before) {
-      call.state = *std::move(before);
+      before->roll_back();
       return reply;
     }
     const bool is_kept = meter.hold(memory_to_keep(reply, room - meter.reply_room()));
     if (!is_kept || (call.moment.has_reply_limit && is_failure(reply) && reply == call.no_room())) {
-      call.state = *std::move(before);
+      before.value().roll_back();
       return is_kept ? call.no_room() : over_budget(meter);
     }
   }
