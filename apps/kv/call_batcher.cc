@@ -58,6 +58,7 @@ void CallBatcher::add(std::weak_ptr<Caller> caller, Ask ask) {
 void CallBatcher::flush_soon() {
   if (std::exchange(flushing_soon_, true)) return;
   host_.post([this] {
+    host_.before_flush();
     flushing_soon_ = false;
     flush_due();
   });

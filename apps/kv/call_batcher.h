@@ -59,6 +59,8 @@ class CallBatcher {
     /// Calls flush_due after the delay. A later request replaces this one.
     virtual void wake_after(Duration delay) = 0;
     virtual void observe_call(Duration took) = 0;
+    /// The last chance to add commands to the batches of this wake-up.
+    virtual void before_flush() {}
   };
 
   /// The batcher must live as long as the host runs tasks.

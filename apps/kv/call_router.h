@@ -12,8 +12,13 @@ namespace parley::resp {
 class CallRouter final : private CallBatcher::Host {
  public:
   /// The references outlive the router. `observe` gets the duration of each client's call.
-  CallRouter(ObjectService& service, const PortFacts& facts, std::function<void(Duration)> observe)
-      : service_(service), facts_(facts), observe_(std::move(observe)) {}
+  /// `complete_batch` is as CallBatcher::Host::before_flush.
+  CallRouter(ObjectService& service, const PortFacts& facts, std::function<void(Duration)> observe,
+             std::function<void()> complete_batch)
+      : service_(service),
+        facts_(facts),
+        observe_(std::move(observe)),
+        complete_batch_(std::move(complete_batch)) {}
 
   /// One of the caller's functions follows, from a task of its own, unless the caller has expired.
   void submit(const std::weak_ptr<CallBatcher::Caller>& caller, Ask ask);
@@ -39,6 +44,7 @@ class CallRouter final : private CallBatcher::Host {
   void post(std::function<void()> task) override { service_.driver().post(std::move(task)); }
   void wake_after(Duration delay) override;
   void observe_call(Duration took) override { observe_(took); }
+  void before_flush() override { complete_batch_(); }
 
   bool takes_reply_limit(const Ask& ask);
   void submit_alone(const std::weak_ptr<CallBatcher::Caller>& caller, Ask ask);
@@ -47,6 +53,7 @@ class CallRouter final : private CallBatcher::Host {
   ObjectService& service_;
   const PortFacts& facts_;
   std::function<void(Duration)> observe_;
+  std::function<void()> complete_batch_;
   const CommandInfo* with_command_ = facts_.commands.find("parley.with");
   CallBatcher batcher_{*this};
   std::unique_ptr<ServiceDriver::Timer> batch_timer_;

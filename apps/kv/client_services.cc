@@ -6,6 +6,7 @@
 #include "apps/kv/served_by_node.h"
 #include "apps/service/handovers.h"
 #include "apps/service/resp_settings.h"
+#include "core/api/partitioned_object.h"
 
 namespace parley::resp {
 namespace {
@@ -23,12 +24,19 @@ constexpr std::size_t undelivered_bytes_max = std::size_t{256} << 20;
 /// A subscriber with fewer unread bytes is not disconnected when the reply buffers are full.
 constexpr std::size_t subscriber_spared_bytes = std::size_t{8} << 10;
 
+std::uint64_t changes_of(const Object* replica) {
+  const auto* const counting = dynamic_cast<const PartitionedObject*>(replica);
+  return counting == nullptr ? 0 : counting->change_counter();
+}
+
 }  // namespace
 
 ClientServices::ClientServices(ObjectService& service, PortFacts facts)
     : facts_(std::move(facts)),
       service_(service),
-      router_(service, facts_, [this](Duration took) { observe_call(took); }),
+      router_(
+          service, facts_, [this](Duration took) { observe_call(took); },
+          [this] { complete_batch(); }),
       instance_use_(service.handovers().use(facts_.instance)),
       handover_timer_(service.driver().make_timer([this] { follow_handover(); })),
       deadline_timer_(service.driver().make_timer([this] {
@@ -196,6 +204,8 @@ void ClientServices::on_settled() {
   if (reviews_soon_ || !has_listeners()) return;
   const EventSource* const source = event_source();
   if (source != nullptr && source->events_end() != cursor_) review_soon();
+  if (waiters.is_yielding() && replica() != nullptr && changes_of(replica()) != reviewed_changes_)
+    review_soon();
 }
 
 void ClientServices::review_waiters() {
@@ -220,7 +230,7 @@ void ClientServices::review_soon() {
 void ClientServices::review() {
   read_events();
   if (const Object* const object = replica()) {
-    wake(waiters.take_ready(*object));
+    wake_ready(*object);
   } else if (follows_events()) {
     wake(waiters.take_signalled());
   } else {
@@ -234,6 +244,24 @@ void ClientServices::review() {
   send_owed_invalidations(*this);
   await_durable();
   deliver();
+}
+
+void ClientServices::wake_ready(const Object& object) {
+  std::vector<Waiters::Wake> wakes = waiters.take_ready({object, facts_.life}, steady_time());
+  if (waiters.is_yielding()) reviewed_changes_ = changes_of(&object);
+  wake(std::move(wakes));
+}
+
+/// Adds the attempts that would otherwise follow in a batch of their own.
+void ClientServices::complete_batch() {
+  const std::vector<Waiters::Push> expected = pushes.take();
+  if (reviews_soon_ && !waiters.empty()) {
+    read_events();
+    if (const Object* const object = replica()) wake_ready(*object);
+  }
+  if (expected.empty() || cluster_version() < ExpectedPushes::since_cluster_version) return;
+  if (const Object* const object = replica())
+    wake(waiters.take_early({*object, facts_.life}, expected));
 }
 
 void ClientServices::read_events() {

@@ -89,6 +89,8 @@ class ClientServices : public SessionHost {
   void follow_handover();
   void review_soon();
   void review();
+  void wake_ready(const Object& object);
+  void complete_batch();
   void read_events();
   /// Adds the clients that must be disconnected because of the event.
   void on_event(const ObjectEvent& event, std::set<std::uint64_t>& dropped);
@@ -114,6 +116,7 @@ class ClientServices : public SessionHost {
   std::uint64_t routes_generation_ = 0;
   std::optional<Duration> moving_since_;
   bool reviews_soon_ = false;
+  std::uint64_t reviewed_changes_ = 0;  ///< The replica's counter when clients last yielded.
   std::uint64_t awaited_ = 0;  ///< The latest message for which the node was asked to sync.
   std::uint64_t durable_ = 0;  ///< The latest message that may be delivered.
   Duration streams_checked_at_{};

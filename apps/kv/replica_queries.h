@@ -8,8 +8,9 @@
 namespace parley::resp {
 
 /// At the replica's own time. A key that has expired since then only causes a needless attempt.
-inline CommandReply rehearse(Object& copy, std::uint32_t database, const Words& words) {
-  return decode_command_reply(copy.apply(encode_words(unstamped, words, database)))
+inline CommandReply rehearse(Object& copy, std::uint32_t database, const Words& words,
+                             std::uint64_t stamp_ms = unstamped) {
+  return decode_command_reply(copy.apply(encode_words(stamp_ms, words, database)))
       .value_or(CommandReply{});
 }
 

@@ -21,12 +21,16 @@ std::int64_t object_time_ms(SessionHost& host, const Object* replica) {
 
 }  // namespace
 
+Words WaitTerms::wrap(std::uint64_t life, std::uint64_t client, const Words& words) const {
+  Words all{"PARLEY.WAIT", std::to_string(life) + ':' + std::to_string(client),
+            std::to_string(lease_ms), std::to_string(revision), std::to_string(fresh_until_ms)};
+  all.insert(all.end(), words.begin(), words.end());
+  return all;
+}
+
 WaitTicket::WaitTicket(const PortFacts& facts, std::uint64_t client, const BlockingCommand& command,
                        Duration now)
-    : facts_(facts),
-      name_(std::to_string(facts.life) + ':' + std::to_string(client)),
-      database_(command.database),
-      consumes_(command.consumes()) {
+    : facts_(facts), client_(client), database_(command.database), consumes_(command.consumes()) {
   if (command.form.timeout > Duration{}) deadline_ = now + command.form.timeout;
 }
 
@@ -42,17 +46,25 @@ Words WaitTicket::wrap(const Words& words, SessionHost& host) {
         expects_element || (!std::holds_alternative<CommandReply::Nil>(rehearsed.value) &&
                             !std::holds_alternative<CommandReply::Failure>(rehearsed.value));
   }
-  const Duration fresh_time =
-      std::min(fresh_time_min * (1 << late_attempts_), fresh_time_max(facts_.request_timeout));
   std::int64_t fresh_until_ms =
-      expects_element ? object_time_ms(host, replica) + fresh_time / 1ms : 0;
+      expects_element ? object_time_ms(host, replica) + fresh_time() / 1ms : 0;
   if (facts_.mutation == ServiceMutation::PopOutlivesClient) fresh_until_ms = INT64_MAX;
   // A node that learns of no events cannot park its client.
   const Duration longest = is_used_ ? lease_max : Duration{};
   const Duration lease =
       deadline_ ? std::clamp(*deadline_ - host.steady_time(), {}, longest) : longest;
-  return prefixed(std::chrono::ceil<std::chrono::milliseconds>(lease).count(), fresh_until_ms,
-                  words);
+  const std::int64_t lease_ms = std::chrono::ceil<std::chrono::milliseconds>(lease).count();
+  return WaitTerms{lease_ms, revision_, fresh_until_ms}.wrap(facts_.life, client_, words);
+}
+
+Words WaitTicket::wrap_early(const Words& words, SessionHost& host) const {
+  const std::int64_t fresh_until_ms = object_time_ms(host, host.replica()) + fresh_time() / 1ms;
+  return WaitTerms{0, WaitTerms::early, fresh_until_ms}.wrap(facts_.life, client_, words);
+}
+
+bool WaitTicket::is_behind(const CommandReply& reply) {
+  const auto* const failed = std::get_if<CommandReply::Failure>(&reply.value);
+  return failed != nullptr && failed->text.starts_with("BEHIND ");
 }
 
 bool WaitTicket::take_ready(const CommandReply& reply) {
@@ -71,15 +83,11 @@ bool WaitTicket::is_exhausted() const {
 }
 
 Words WaitTicket::cancellation(const Words& words) const {
-  return prefixed(-1, 0, words);
+  return WaitTerms{-1, revision_, 0}.wrap(facts_.life, client_, words);
 }
 
-Words WaitTicket::prefixed(std::int64_t lease_ms, std::int64_t fresh_until_ms,
-                           const Words& words) const {
-  Words all{"PARLEY.WAIT", name_, std::to_string(lease_ms), std::to_string(revision_),
-            std::to_string(fresh_until_ms)};
-  all.insert(all.end(), words.begin(), words.end());
-  return all;
+Duration WaitTicket::fresh_time() const {
+  return std::min(fresh_time_min * (1 << late_attempts_), fresh_time_max(facts_.request_timeout));
 }
 
 }  // namespace parley::resp

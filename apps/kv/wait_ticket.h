@@ -16,6 +16,18 @@
 
 namespace parley::resp {
 
+/// The arguments of PARLEY.WAIT.
+struct WaitTerms {
+  /// The revision of an attempt that takes an element or has no effect.
+  static constexpr std::int64_t early = -1;
+
+  std::int64_t lease_ms = 0;  ///< Negative: the object only forgets the client.
+  std::int64_t revision = 0;
+  std::int64_t fresh_until_ms = 0;
+
+  Words wrap(std::uint64_t life, std::uint64_t client, const Words& words) const;
+};
+
 class WaitTicket {
  public:
   static constexpr Duration fresh_time_min = 50ms;
@@ -25,7 +37,7 @@ class WaitTicket {
   /// A client that stays parked for this long makes an attempt, which renews its lease.
   static constexpr Duration renewal_interval = lease_max / 2;
   /// A client that waits behind those of another node tries again this often.
-  static constexpr Duration behind_interval = 20ms;
+  static constexpr Duration behind_interval = Waiters::yield_time;
   /// Such a client stays blocked for at least this long, unless it has found its keys empty.
   static constexpr Duration behind_lease = 5 * behind_interval;
 
@@ -37,6 +49,9 @@ class WaitTicket {
   void postpone_deadline(Duration deadline) { deadline_ = deadline; }
   /// The words of the next attempt. `words` is the command, perhaps for some of its keys.
   Words wrap(const Words& words, SessionHost& host);
+  /// The same for an attempt of Waiters::take_early.
+  Words wrap_early(const Words& words, SessionHost& host) const;
+  static bool is_behind(const CommandReply& reply);
   /// Whether the reply is READY, which this then remembers for the next attempt.
   bool take_ready(const CommandReply& reply);
   /// Whether so many attempts in a row came too late that the command should fail.
@@ -45,10 +60,10 @@ class WaitTicket {
   Words cancellation(const Words& words) const;
 
  private:
-  Words prefixed(std::int64_t lease_ms, std::int64_t fresh_until_ms, const Words& words) const;
+  Duration fresh_time() const;
 
   const PortFacts& facts_;
-  std::string name_;
+  std::uint64_t client_;
   std::uint32_t database_;
   bool consumes_;
   std::optional<Duration> deadline_;

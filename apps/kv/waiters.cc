@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "apps/kv/replica_queries.h"
 #include "apps/service/data_commands.h"
 
 namespace parley::resp {
@@ -18,11 +17,11 @@ std::size_t waiter_bytes(const BlockingCommand& command) {
 }
 
 /// The indexes of the keys that have the command's type.
-std::vector<std::size_t> keys_of_its_type(Object& copy, const BlockingCommand& command) {
+std::vector<std::size_t> keys_of_its_type(Rehearsal& rehearsal, const BlockingCommand& command) {
   const CommandReply wanted{CommandReply::Status{std::string{command.key_type()}}};
   std::vector<std::size_t> found;
   for (std::size_t i = 0; i < command.keys().size(); ++i) {
-    if (rehearse(copy, command.database, {"TYPE", command.keys()[i]}) == wanted) found.push_back(i);
+    if (rehearsal.run(command.database, {"TYPE", command.keys()[i]}) == wanted) found.push_back(i);
   }
   return found;
 }
@@ -59,6 +58,7 @@ void Waiters::park(Client client, std::optional<Duration> renewal) {
   const Arrival arrival = arrivals_.at(client);
   Waiter& waiter = waiters_.at(arrival);
   waiter.probing = nullptr;
+  waiter.is_early = false;
   waiter.wakes_at =
       renewal ? std::min(*renewal, waiter.deadline.value_or(*renewal)) : waiter.deadline;
   set_parked(arrival, waiter, true);
@@ -81,6 +81,7 @@ void Waiters::leave(Client client) {
     if (waiter.command.consumes()) note_change(queue->second);
     if (!queue->second.arrivals.empty()) continue;
     changed_.erase(&queue->second);
+    yielding_.erase(&queue->second);
     queues_.erase(queue);
   }
   if (waiter.has_parked) --blocked_count_;
@@ -112,12 +113,25 @@ void Waiters::note_change(Queue& queue) {
   if (queue.parked > 0) changed_.insert(&queue);
 }
 
-void Waiters::signal(std::uint32_t database, std::string_view key) {
+std::vector<Waiters::Queue*> Waiters::queues_of(std::uint32_t database, std::string_view key) {
+  std::vector<Queue*> found;
   auto queue = queues_.lower_bound(std::tuple{database, key, std::string_view{}});
   for (; queue != queues_.end(); ++queue) {
-    if (std::get<0>(queue->first) != database || std::get<1>(queue->first) != key) return;
-    queue->second.signalled_at = ++clock_;
-    note_change(queue->second);
+    if (std::get<0>(queue->first) != database || std::get<1>(queue->first) != key) break;
+    found.push_back(&queue->second);
+  }
+  return found;
+}
+
+bool Waiters::has_parked_for(std::uint32_t database, std::string_view key) {
+  return std::ranges::any_of(queues_of(database, key),
+                             [](const Queue* queue) { return queue->parked > 0; });
+}
+
+void Waiters::signal(std::uint32_t database, std::string_view key) {
+  for (Queue* queue : queues_of(database, key)) {
+    queue->signalled_at = ++clock_;
+    note_change(*queue);
   }
 }
 
@@ -135,7 +149,8 @@ bool Waiters::may_retry(const Waiter& waiter) {
          });
 }
 
-std::vector<Waiters::Wake> Waiters::take_ready(const Object& replica) {
+std::vector<Waiters::Wake> Waiters::take_ready(Rehearsal rehearsal, Duration now) {
+  stop_yielding();
   // The next waiter of each queue, so that all are examined in the order of their arrival.
   std::multimap<Arrival, const Queue*> next;
   for (const Queue* queue : std::exchange(changed_, {})) {
@@ -143,14 +158,13 @@ std::vector<Waiters::Wake> Waiters::take_ready(const Object& replica) {
   }
   for (const Arrival arrival : std::exchange(unexamined_, {})) next.emplace(arrival, nullptr);
   std::vector<Wake> wakes;
-  if (next.empty()) return wakes;
-  const std::unique_ptr<Object> copy = replica.clone();
   Arrival examined = 0;
   bool may_have_more = false;
   while (!next.empty()) {
     const auto [arrival, queue] = *next.begin();
     next.erase(next.begin());
-    if (std::exchange(examined, arrival) != arrival) may_have_more = examine(arrival, *copy, wakes);
+    if (std::exchange(examined, arrival) != arrival)
+      may_have_more = examine(arrival, rehearsal, now, wakes);
     if (queue == nullptr || !may_have_more) continue;
     const auto behind = queue->arrivals.upper_bound(arrival);
     if (behind != queue->arrivals.end()) next.emplace(*behind, queue);
@@ -158,35 +172,95 @@ std::vector<Waiters::Wake> Waiters::take_ready(const Object& replica) {
   return wakes;
 }
 
+void Waiters::stop_yielding() {
+  for (Queue* queue : std::exchange(yielding_, {})) note_change(*queue);
+  yielding_ends_ = Duration::max();
+}
+
+/// nullopt: the waiter yields, and its queues are examined again by `yielding_ends_`.
+std::optional<CommandReply> Waiters::rehearse_in_turn(Waiter& waiter, Rehearsal& rehearsal,
+                                                      Duration now) {
+  const BlockingCommand& command = waiter.command;
+  const Duration until = waiter.yields_until.value_or(now + yield_time);
+  if (!waiter.is_recorded || !command.consumes() || until <= now)
+    return rehearsal.run(command.database, command.words);
+  const auto yields = [this](const auto& queue) { return yielding_.contains(&queue->second); };
+  if (std::ranges::all_of(waiter.queues, yields)) return std::nullopt;
+  std::optional<CommandReply> reply = rehearsal.attempt(waiter.client, command, false);
+  if (reply) return reply;
+  waiter.yields_until = until;
+  yielding_ends_ = std::min(yielding_ends_, until);
+  for (const Queues::iterator& queue : waiter.queues) yielding_.insert(&queue->second);
+  return std::nullopt;
+}
+
 /// Serves the waiter on the copy. False: its keys have nothing for the waiters behind it either.
-bool Waiters::examine(Arrival arrival, Object& copy, std::vector<Wake>& wakes) {
+bool Waiters::examine(Arrival arrival, Rehearsal& rehearsal, Duration now,
+                      std::vector<Wake>& wakes) {
   Waiter& waiter = waiters_.at(arrival);
   const BlockingCommand& command = waiter.command;
   const bool retries = may_retry(waiter);
   if (!retries && !command.consumes()) return true;
   // The object defers a newcomer for those that have parked, so nothing is set aside for it.
   if (waiter.is_recorded && !waiter.has_parked) return true;
+  std::optional<CommandReply> in_turn = rehearse_in_turn(waiter, rehearsal, now);
+  if (!in_turn) return false;
+  CommandReply& reply = *in_turn;
   Wake wake{waiter.client, command.words};
-  CommandReply reply = rehearse(copy, command.database, wake.words);
   const auto* const failed = std::get_if<CommandReply::Failure>(&reply.value);
   // A client that was parked behind another has made no attempt, but its only key was there.
   const bool had_stream =
       command.form.kind == BlockingForm::Kind::ConsumerGroup && command.keys().size() == 1;
   if (failed != nullptr && (waiter.tried_at > 0 || had_stream)) {
-    const std::vector<std::size_t> kept = keys_of_its_type(copy, command);
+    const std::vector<std::size_t> kept = keys_of_its_type(rehearsal, command);
     if (command.form.kind == BlockingForm::Kind::ConsumerGroup) {
       wake.lost_key = kept.size() < command.keys().size();
     } else if (failed->text.starts_with("WRONGTYPE")) {
       // As in Redis, a key that gets another type does not disturb a client that is blocked.
       wake.words = command.words_for(kept);
-      reply = kept.empty() ? CommandReply{} : rehearse(copy, command.database, wake.words);
+      reply = kept.empty() ? CommandReply{} : rehearsal.run(command.database, wake.words);
     }
   }
-  if (std::holds_alternative<CommandReply::Nil>(reply.value)) return !command.consumes();
+  if (std::holds_alternative<CommandReply::Nil>(reply.value)) {
+    waiter.yields_until.reset();
+    return !command.consumes();
+  }
   if (retries) {
     begin_attempt(arrival, waiter);
     wakes.push_back(std::move(wake));
   }
+  return true;
+}
+
+std::vector<Waiters::Wake> Waiters::take_early(Rehearsal rehearsal, std::span<const Push> pushes) {
+  std::set<std::pair<std::uint32_t, std::string_view>> keys;
+  for (const auto& [database, words] : pushes) {
+    rehearsal.run(database, words);
+    keys.emplace(database, words[1]);
+  }
+  std::vector<Wake> wakes;
+  for (const auto& [database, key] : keys) {
+    for (const Queue* queue : queues_of(database, key)) {
+      for (const Arrival arrival : queue->arrivals) {
+        if (!examine_early(arrival, rehearsal, wakes)) break;
+      }
+    }
+  }
+  return wakes;
+}
+
+/// Returns as `examine` does.
+bool Waiters::examine_early(Arrival arrival, Rehearsal& rehearsal, std::vector<Wake>& wakes) {
+  Waiter& waiter = waiters_.at(arrival);
+  if (!waiter.is_recorded || !waiter.has_parked || !waiter.command.consumes()) return false;
+  // Its element comes with an earlier push, which the copy does not have.
+  if (waiter.is_early) return rehearsal.cancel(waiter.client, waiter.command), true;
+  const bool is_served = rehearsal.attempt(waiter.client, waiter.command, true).has_value();
+  if (!waiter.parked) return true;
+  if (!is_served) return false;
+  waiter.is_early = true;
+  set_parked(arrival, waiter, false);
+  wakes.push_back({.client = waiter.client, .words = waiter.command.words});
   return true;
 }
 
@@ -256,6 +330,7 @@ void Waiters::note_empty(Client client) {
 }
 
 std::vector<Waiters::Wake> Waiters::take_expired(Duration now) {
+  if (yielding_ends_ <= now) stop_yielding();
   std::vector<Wake> wakes;
   while (!deadlines_.empty() && deadlines_.begin()->first <= now) {
     const Arrival arrival = deadlines_.begin()->second;
@@ -300,8 +375,14 @@ std::vector<Waiters::Wake> Waiters::take_without_stream(const Object& replica,
 }
 
 std::optional<Duration> Waiters::next_deadline() const {
-  if (deadlines_.empty()) return std::nullopt;
-  return deadlines_.begin()->first;
+  const Duration first =
+      std::min(deadlines_.empty() ? Duration::max() : deadlines_.begin()->first, yielding_ends_);
+  return first == Duration::max() ? std::nullopt : std::optional{first};
+}
+
+bool Waiters::is_early(Client client) const {
+  const auto found = arrivals_.find(client);
+  return found != arrivals_.end() && waiters_.at(found->second).is_early;
 }
 
 bool Waiters::is_parked(Client client) const {

@@ -7,7 +7,11 @@
 // and if a copy of the local replica has something left for it after serving the clients that
 // arrived earlier. The replica can only be behind an attempt that begins, so no signal is missed.
 // A node without a replica cannot tell what a key has, so its clients probe a signalled key in the
-// order of their arrival, until one finds it empty. Pure: time is an argument.
+// order of their arrival, until one finds it empty.
+//
+// Two rules only save work. A client yields for a short time if the replica shows that another node
+// has the turn. And a client for which one of this node's pushes has an element makes an early
+// attempt, in the same batch. If that fails, it counts as not made. Pure: time is an argument.
 #pragma once
 
 #include <map>
@@ -16,7 +20,7 @@
 #include <vector>
 
 #include "apps/kv/blocking_command.h"
-#include "core/api/object.h"
+#include "apps/kv/rehearsal.h"
 
 namespace parley::resp {
 
@@ -27,6 +31,8 @@ class Waiters {
   /// The memory for all blocking commands. A command below `small_bytes` is never refused.
   static constexpr std::size_t bytes_max = std::size_t{64} << 20;
   static constexpr std::size_t small_bytes = std::size_t{8} << 10;
+  /// After this time a client makes an attempt out of turn, because the other node may be down.
+  static constexpr Duration yield_time = 20ms;
 
   enum class Joined : std::uint8_t {
     Attempts,  ///< The client makes its first attempt now.
@@ -41,12 +47,20 @@ class Waiters {
     bool renews = false;         ///< The attempt only renews the lease of the wait.
     bool outlasts_type = false;  ///< The client stays blocked if its key has another type.
   };
+  /// A command that may add elements to the key in its second word.
+  struct Push {
+    std::uint32_t database;
+    Words words;
+  };
 
   /// Precondition: the client is not here. `is_recorded`: its first attempt tells the object that
   /// it waits, and the object keeps it from overtaking other clients.
   Joined join(Client client, BlockingCommand command, Duration now, bool is_recorded = false);
   /// The client's attempt found nothing. It makes another one at `renewal`.
   void park(Client client, std::optional<Duration> renewal = {});
+  /// Whether its attempt comes from take_early. If that takes nothing, `park_again` follows.
+  bool is_early(Client client) const;
+  void park_again(Client client) { park(client, waiters_.at(arrivals_.at(client)).wakes_at); }
   /// The attempt left the elements to earlier clients, so the client needs no signal to try again.
   void forget_attempt(Client client) { waiters_.at(arrivals_.at(client)).tried_at = 0; }
   /// To be called before `park` if the attempt found elements that are for earlier clients. Those
@@ -63,10 +77,14 @@ class Waiters {
 
   /// Whether take_ready may find a client.
   bool has_work() const { return !changed_.empty() || !unexamined_.empty(); }
+  /// Whether it may also find one after any change of the replica, without a signal.
+  bool is_yielding() const { return !yielding_.empty(); }
   /// The clients that the replica can serve, in the order of their arrival.
-  std::vector<Wake> take_ready(const Object& replica);
+  std::vector<Wake> take_ready(Rehearsal rehearsal, Duration now);
   /// The same without a replica: the clients that are to probe one signalled key each.
   std::vector<Wake> take_signalled();
+  /// The clients that these pushes, which are about to be submitted, are likely to serve.
+  std::vector<Wake> take_early(Rehearsal rehearsal, std::span<const Push> pushes);
   /// The parked clients whose time is up. A client that has not found its keys empty gets another
   /// attempt, because only the log can confirm that they are.
   std::vector<Wake> take_expired(Duration now);
@@ -84,6 +102,7 @@ class Waiters {
   const BlockingCommand& command_of(Client client) const {
     return waiters_.at(arrivals_.at(client)).command;
   }
+  bool has_parked_for(std::uint32_t database, std::string_view key);
   bool is_parked(Client client) const;
   std::vector<Client> parked_clients() const;
 
@@ -113,13 +132,19 @@ class Waiters {
     Queue* probing = nullptr;
     bool parked = false;
     bool has_parked = false;
+    bool is_early = false;  ///< Of the attempt in flight.
     Finding finding = Finding::None;
+    std::optional<Duration> yields_until{};
   };
 
   void set_parked(Arrival arrival, Waiter& waiter, bool parked);
   void note_change(Queue& queue);
   static bool may_retry(const Waiter& waiter);
-  bool examine(Arrival arrival, Object& copy, std::vector<Wake>& wakes);
+  std::vector<Queue*> queues_of(std::uint32_t database, std::string_view key);
+  bool examine(Arrival arrival, Rehearsal& rehearsal, Duration now, std::vector<Wake>& wakes);
+  std::optional<CommandReply> rehearse_in_turn(Waiter& waiter, Rehearsal& rehearsal, Duration now);
+  void stop_yielding();
+  bool examine_early(Arrival arrival, Rehearsal& rehearsal, std::vector<Wake>& wakes);
   void probe(Arrival arrival, Queue& queue, std::vector<Wake>& wakes);
   void begin_attempt(Arrival arrival, Waiter& waiter);
 
@@ -129,6 +154,8 @@ class Waiters {
   std::set<std::pair<Duration, Arrival>> deadlines_;  ///< Of parked waiters.
   std::set<Queue*> changed_;                          ///< To be examined from their first waiter.
   std::set<Arrival> unexamined_;                      ///< To be examined wherever they stand.
+  std::set<Queue*> yielding_;                         ///< Their elements are for other nodes.
+  Duration yielding_ends_ = Duration::max();          ///< For the first of them.
   std::uint64_t clock_ = 1;                           ///< Counts signals and arrivals.
   std::size_t blocked_count_ = 0;
   std::size_t bytes_ = 0;

@@ -61,6 +61,10 @@ struct Events::Link {
   std::uint64_t revision;
 };
 
+std::size_t Events::bytes_max_of(std::size_t lane) const {
+  return lane == signals_lane ? signals_bytes_max_ : list_bytes_max;
+}
+
 void Events::append(const ObjectEvent& event) {
   const EventLane index = lane_of(event);
   Lane& lane = lanes_[index];
@@ -74,7 +78,7 @@ void Events::append(const ObjectEvent& event) {
   }
   const bool is_burst =
       index == notifications_lane && lane.newer != nullptr && lane.newer->sequence > method_began_;
-  if (lane.newer_bytes >= (is_burst ? burst_bytes_max_ : list_bytes_max)) {
+  if (lane.newer_bytes >= (is_burst ? burst_bytes_max_ : bytes_max_of(index))) {
     if (lane.older != nullptr) lane.forgotten = lane.older->sequence;
     lane.older = std::exchange(lane.newer, nullptr);
     lane.newer_bytes = 0;
@@ -100,7 +104,8 @@ bool Events::read(const EventCursor& cursor,
       }
     }
     // For one method the size alone decides, because a gateway compares the replicas' events.
-    const bool fits = bytes < (index == notifications_lane ? burst_bytes_max_ : list_bytes_max);
+    const bool fits =
+        bytes < (index == notifications_lane ? burst_bytes_max_ : bytes_max_of(index));
     if (index == messages_lane || (fits && cursor.sequence >= lanes_[index].forgotten)) continue;
     unread.resize(first);
     visit(lane_summaries[index]);

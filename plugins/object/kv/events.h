@@ -24,10 +24,13 @@ class Events {
   /// A list is full when its texts, and `event_charge` for each event, have this size.
   static constexpr std::size_t list_bytes_max = std::size_t{8} << 20;
   static constexpr std::size_t event_charge = 128;
+  /// Enough for signals: every new collection leaves one, and AllReady loses nothing.
+  static constexpr std::size_t short_list_bytes_max = std::size_t{512} << 10;
 
   /// A reader comes only between methods, so the keyspace notifications of one method stay in one
   /// list, which may grow to a part of `memory`.
-  void begin_method(std::uint64_t memory) {
+  void begin_method(std::uint64_t memory, bool keeps_few_signals = false) {
+    signals_bytes_max_ = keeps_few_signals ? short_list_bytes_max : list_bytes_max;
     method_began_ = sequence_;
     burst_bytes_max_ = std::clamp<std::uint64_t>(memory / 2, list_bytes_max, 8 * list_bytes_max);
   }
@@ -54,10 +57,13 @@ class Events {
     std::uint64_t forgotten = 0;  ///< The sequence of the latest event that was dropped.
   };
 
+  std::size_t bytes_max_of(std::size_t lane) const;
+
   std::shared_ptr<const void> history_ = std::make_shared<char>();
   std::uint64_t sequence_ = 0;  ///< Of the latest event.
   std::uint64_t method_began_ = 0;
   std::size_t burst_bytes_max_ = list_bytes_max;
+  std::size_t signals_bytes_max_ = list_bytes_max;
   std::array<Lane, 4> lanes_{};
 };
 

@@ -118,7 +118,7 @@ Prepared KeyValues::prepare(ByteView method, std::size_t size_max, PreparationCa
 
 Bytes KeyValues::run(const CommandView& command, script::Preparation* preparation) {
   const Meter meter = meter_for(state_);
-  state_.events.begin_method(meter.memory_max());
+  state_.events.begin_method(meter.memory_max(), state_.cluster_version >= version_with_early_pops);
   const bool is_prepared = (command.stamp_ms & script::stamp_prepared_bit) != 0;
   const bool is_deferrable = (command.stamp_ms & stamp_deferrable_bit) != 0;
   const bool like_valkey = (command.stamp_ms & stamp_valkey_bit) != 0;

@@ -3,6 +3,7 @@
 // A connection has one call in flight, so each call of a pipeline costs it a sync. These tests
 // count the calls, and check that sharing one changes no reply.
 #include "core/base/prng.h"
+#include "tests/unit/budget/command_examples.h"
 #include "tests/unit/budget/replica_pair.h"
 #include "tests/unit/kv/fake_store.h"
 
@@ -118,6 +119,73 @@ TEST(SharedCallsTest, ABatchEndsBeforeATransactionThatDeprivesABlockedClient) {
   EXPECT_EQ(store.say("PARLEY.BATCH 6 PARLEY.EXEC 0 3 LPUSH q job 5 PARLEY.EXEC 0 2 RPOP q"),
             "1) 1) (integer) 1");
   EXPECT_EQ(store.say("LLEN q"), "(integer) 1");
+}
+
+TEST(SharedCallsTest, AnEarlyAttemptOutOfTurnOrTooLateHasNoEffect) {
+  kv::ReplicaPair store{cluster_version_supported};
+  for (const std::string client : {"b:2", "b:1", "a:1"})
+    store.say("PARLEY.WAIT " + client + " 60000 0 0 BRPOP q 0");
+  store.say("LPUSH q job job");
+  const Bytes before = support::snapshot_of(store);
+  for (const std::string terms :
+       {"b:1 0 -1 2000", "a:1 0 -1 2000", "c:1 0 -1 2000", "b:2 0 -1 1000"})
+    EXPECT_TRUE(store.say("PARLEY.WAIT " + terms + " BRPOP q 0").starts_with("(error) BEHIND"))
+        << terms;
+  EXPECT_TRUE(support::snapshot_of(store) == before);
+  EXPECT_TRUE(store.say("PARLEY.WAIT b:2 0 -1 2000 BRPOP q 0").ends_with("job\""));
+}
+
+TEST(SharedCallsTest, AClientThatComesBetweenAPushAndItsPopNeedsOneAttempt) {
+  for (const auto& [version, reply] : {std::pair{5U, "(error) READY"}, {6U, "(error) BEHIND"}}) {
+    kv::ReplicaPair store{version};
+    store.say("PARLEY.WAIT a:1 60000 0 0 BRPOP q 0");
+    store.say("LPUSH q job");
+    EXPECT_TRUE(store.say("PARLEY.WAIT a:2 60000 0 0 BRPOP q 0").starts_with(reply));
+  }
+}
+
+TEST(SharedCallsTest, EveryCommandIsRolledBackWithItsTransaction) {
+  std::vector<std::string_view> lines{std::begin(kv::examples::constant),
+                                      std::end(kv::examples::constant)};
+  lines.insert(lines.end(), std::begin(kv::examples::linear), std::end(kv::examples::linear));
+  const Words too_large{"PARLEY.DB", "7", "GET", "large"};
+  // Packed and unpacked collections.
+  for (const std::size_t size : {10U, 40U}) {
+    kv::examples::Store store{size};
+    kv::KeyValues full{store.state};
+    full.apply(encode_words(1, {"SETRANGE", "large", "9000", "x"}, 7));
+    full.apply(encode_words(1, {"PEXPIRE", "k:9", "1"}));
+    full.apply(encode_words(1, {"HSETEX", "fields", "PX", "1", "FIELDS", "1", "a", "1"}));
+    full.apply(encode_words(1, {"HSET", "fields", "b", "1"}));
+    const Bytes before = support::snapshot_of(full);
+    for (const std::string_view line : lines) {
+      const Words words = store.words_of(line);
+      const Bytes exec = encode_exec(5, {}, {{&words}, {&words}, {&too_large}});
+      // Unlike a copy, this state shares nothing, so it is changed in place.
+      kv::KeyValues object{kv::State{.cluster_version = cluster_version_supported}};
+      ASSERT_TRUE(object.restore(before));
+      const std::uint64_t used = object.memory_used();
+      const Bytes call = with_reply_limit(encode_call_of_parts(false, 1s, {}, exec), 8'000, 0);
+      const bool fails =
+          object.describe(object.apply(parts_of_call(call).method)).starts_with("(error)");
+      ASSERT_EQ(fails, words[0] != "flushall") << line;
+      EXPECT_TRUE(!fails ||
+                  (support::snapshot_of(object) == before && object.memory_used() == used))
+          << line;
+    }
+  }
+}
+
+// Goal: these signals took more memory than the small collections that left them.
+TEST(SharedCallsTest, FewSignalsOfNewCollectionsAreKept) {
+  for (const auto& [version, expected] : {std::pair{5U, 9'000}, {6U, 1}}) {
+    kv::KeyValues object{kv::State{.cluster_version = version}};
+    const EventCursor start = object.events_end();
+    for (int i = 0; i < 9'000; ++i) object.apply(encode_words(1, {"SADD", std::to_string(i), "a"}));
+    int count = 0;
+    EXPECT_TRUE(object.read_events(start, [&](const ObjectEvent&) { ++count; }));
+    EXPECT_EQ(count, expected);
+  }
 }
 
 TEST(SharedCallsTest, NothingElseNests) {

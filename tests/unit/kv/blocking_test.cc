@@ -125,6 +125,70 @@ TEST_F(BlockingTest, AClientBehindOthersTimesOutOnlyAfterItHasFoundItsKeyEmpty) 
   EXPECT_EQ(heard(3), "*-1");
 }
 
+class TurnsTest : public test::SessionNode {
+ protected:
+  TurnsTest() : SessionNode(6) { clock_ms |= stamp_deferrable_bit; }
+  void pop_elsewhere() {
+    write_elsewhere({"PARLEY.WAIT", "other:1", "60000", "0", "9999", "BLPOP", "q", "0"});
+    catch_up();
+  }
+};
+
+TEST_F(TurnsTest, APopDoesNotWaitForTheReplicaToHaveItsPush) {
+  const std::pair<const char*, const char*> cases[] = {
+      {"BRPOP x q 0", "LPUSH q element"},
+      {"BLMOVE q y LEFT LEFT 0", "MULTI; SADD queues q; LPUSH q element; EXEC"},
+      {"BZPOPMIN z 0", "ZADD z 1 element"},
+      {"XREADGROUP GROUP g c BLOCK 0 STREAMS s >", "XADD s * element 1"}};
+  say(0, "XGROUP CREATE s g $ MKSTREAM");
+  lags = true;
+  for (const auto& [pop, push] : cases) {
+    calls = 0;
+    for (const std::size_t client : {10U, 9U}) say(client, pop);
+    catch_up();
+    for (const std::size_t client : {10U, 9U}) {
+      say(0, push);
+      EXPECT_THAT(heard(client), HasSubstr("element")) << pop;
+      catch_up();
+    }
+    EXPECT_EQ(calls, 6) << pop;
+  }
+}
+
+TEST_F(TurnsTest, AnEarlyAttemptThatFailsKeepsTheClientsPlace) {
+  say(1, "BLPOP q 0");
+  pop_elsewhere();
+  for (const char* rest : {"DEL q; EXEC", "SET q text; EXEC"}) {
+    say(0, std::string{"MULTI; RPUSH q a;"} + rest);
+    EXPECT_EQ(heard(1), "") << rest;
+  }
+  write_elsewhere({"DEL", "q"});
+  write_elsewhere({"RPUSH", "q", "b"});
+  pop_elsewhere();
+  EXPECT_EQ(heard(1), "*2 $1 q $1 b");
+}
+
+TEST_F(TurnsTest, OnlyTheNodeWhoseTurnItIsMakesAnAttemptUnlessItIsDown) {
+  pop_elsewhere();
+  say(1, "BLPOP q 0");
+  say(0, "RPUSH q a");
+  pop_elsewhere();
+  now += 1s;
+  pop_elsewhere();
+  EXPECT_EQ(calls, 2);
+  say(2, "BLPOP q 0");
+  say(0, "RPUSH q b c");
+  EXPECT_EQ(heard(1), "*2 $1 q $1 b");
+  EXPECT_EQ(calls, 5);
+  EXPECT_EQ(waiters.next_deadline(), now + Waiters::yield_time);
+  for (int step = 0; step < 2; ++step) {
+    now += 1s;
+    clock_ms += 1'000;
+    catch_up();
+  }
+  EXPECT_EQ(heard(2), "*2 $1 q $1 c");
+}
+
 TEST_F(BlockingTest, ALaggingReplicaCausesNoPolling) {
   say(0, "RPUSH q a");
   lags = true;

@@ -24,6 +24,8 @@ class SessionNode : public ::testing::Test, public SessionHost {
     std::ranges::replace(commands, ';', '\n');
     session(client).receive(view_of(commands + "\n"));
     serve(client);
+    if (version_ >= ExpectedPushes::since_cluster_version)
+      wake(waiters.take_early({replica_, facts_.life}, pushes.take()));
     if (!lags) catch_up();
     return heard(client);
   }
@@ -37,7 +39,9 @@ class SessionNode : public ::testing::Test, public SessionHost {
   }
 
   /// A client of another node.
-  void write_elsewhere(const Words& words) { leader_.apply(encode_words(1'000, words, 0)); }
+  void write_elsewhere(const Words& words) {
+    leader_.apply(encode_words(1'000 | (clock_ms & stamp_deferrable_bit), words, 0));
+  }
 
   void raise_to_version_5() {
     version_ = 5;
@@ -78,13 +82,10 @@ class SessionNode : public ::testing::Test, public SessionHost {
     for (const auto& [client, deliveries] : taken.by_client) {
       for (const Subscriptions::Delivery& each : deliveries) session(client).deliver(each);
     }
-    std::vector<Waiters::Wake> wakes = waiters.take_ready(replica_);
+    std::vector<Waiters::Wake> wakes = waiters.take_ready({replica_, facts_.life}, now);
     if (wakes.empty()) wakes = waiters.take_expired(now);
     if (wakes.empty() && !lags) wakes = waiters.take_without_stream(replica_, clock_ms);
-    for (const Waiters::Wake& wake : wakes) {
-      session(wake.client).wake(wake);
-      serve(wake.client);
-    }
+    wake(wakes);
     return !wakes.empty();
   }
 
@@ -137,6 +138,13 @@ class SessionNode : public ::testing::Test, public SessionHost {
     kv::KeyValues store;
     store.set_cluster_version(version);
     return store;
+  }
+
+  void wake(const std::vector<Waiters::Wake>& wakes) {
+    for (const Waiters::Wake& each : wakes) {
+      session(each.client).wake(each);
+      serve(each.client);
+    }
   }
 
   void serve(std::size_t client) {
