@@ -254,14 +254,9 @@ void ClientServices::wake_ready(const Object& object) {
 
 /// Adds the attempts that would otherwise follow in a batch of their own.
 void ClientServices::complete_batch() {
-  const std::vector<Waiters::Push> expected = pushes.take();
-  if (reviews_soon_ && !waiters.empty()) {
-    read_events();
-    if (const Object* const object = replica()) wake_ready(*object);
-  }
-  if (expected.empty() || cluster_version() < ExpectedPushes::since_cluster_version) return;
-  if (const Object* const object = replica())
-    wake(waiters.take_early({*object, facts_.life}, expected));
+  if (!reviews_soon_ || waiters.empty()) return;
+  read_events();
+  if (const Object* const object = replica()) wake_ready(*object);
 }
 
 void ClientServices::read_events() {

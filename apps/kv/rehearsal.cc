@@ -19,18 +19,14 @@ CommandReply Rehearsal::run(std::uint32_t database, const Words& words) {
   return rehearse(copy(), database, words);
 }
 
-std::optional<CommandReply> Rehearsal::attempt(std::uint64_t client, const BlockingCommand& command,
-                                               bool is_early) {
-  const WaitTerms terms{.revision = is_early ? WaitTerms::early : 0, .fresh_until_ms = INT64_MAX};
+std::optional<CommandReply> Rehearsal::attempt(std::uint64_t client,
+                                               const BlockingCommand& command) {
+  const WaitTerms terms{.fresh_until_ms = INT64_MAX};
   const Words words = terms.wrap(life_, client, command.words);
   Object& object = copy();
   CommandReply reply = rehearse(object, command.database, words, stamp_ms_ | stamp_deferrable_bit);
   if (WaitTicket::is_behind(reply)) return std::nullopt;
   return reply;
-}
-
-void Rehearsal::cancel(std::uint64_t client, const BlockingCommand& command) {
-  run(command.database, WaitTerms{.lease_ms = -1}.wrap(life_, client, command.words));
 }
 
 }  // namespace parley::resp

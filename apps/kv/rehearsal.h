@@ -20,10 +20,7 @@ class Rehearsal {
   /// Runs a command regardless of blocked clients.
   CommandReply run(std::uint32_t database, const Words& words);
   /// Runs an attempt of a recorded client. nullopt: the elements are for other clients.
-  std::optional<CommandReply> attempt(std::uint64_t client, const BlockingCommand& command,
-                                      bool is_early);
-  /// Removes the client's record.
-  void cancel(std::uint64_t client, const BlockingCommand& command);
+  std::optional<CommandReply> attempt(std::uint64_t client, const BlockingCommand& command);
 
  private:
   Object& copy();

@@ -190,7 +190,6 @@ bool Session::take_request() {
 
 void Session::defer(WordViews words, const CommandInfo* info) {
   data_.push(words, info, database_, !replies_now(), caller_, tracking_.begin_command());
-  if (!host_.waiters.empty()) host_.pushes.note(facts_.commands, host_.waiters, database_, words);
   if (!host_.monitor.empty()) show_to_monitors(Words(words.begin(), words.end()));
   forget_skip();
 }

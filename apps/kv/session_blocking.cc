@@ -83,9 +83,8 @@ void Session::attempt(Attempting attempting) {
   // A command that only reads is logged once it has to wait, and not at its first attempt.
   const bool has_read = std::exchange(attempting.reads, reads);
   if (ticket_ && (!reads || has_read || ticket_->is_used())) {
-    Words wrapped = host_.waiters.is_early(id_) ? ticket_->wrap_early(attempting.words, host_)
-                                                : ticket_->wrap(attempting.words, host_);
-    method = encode_words(unstamped, with_caller(std::move(wrapped)), database_);
+    method =
+        encode_words(unstamped, with_caller(ticket_->wrap(attempting.words, host_)), database_);
     reads = false;
   }
   if (attempting.reads) tracking_.remember(attempting.words);
@@ -115,15 +114,10 @@ void Session::attempt_again(Attempting attempting) {
 void Session::on_answer(Attempting& asked, const std::optional<ByteView>& value) {
   CommandReply answer =
       reply_of(facts_, value ? decode_result(*value) : std::nullopt, asked.reads, host_);
-  const bool is_behind = ticket_ && WaitTicket::is_behind(answer);
-  if (host_.waiters.is_early(id_) && (is_behind || value_if(CallResultKind::NotSupported, value))) {
-    host_.waiters.park_again(id_);
-    asked_ = Parked{};
-    return host_.review_waiters();
-  }
   if (ticket_ && ticket_->take_ready(answer)) return attempt_again(std::move(asked));
   auto* const failed = std::get_if<CommandReply::Failure>(&answer.value);
   const bool has_wrong_type = failed != nullptr && failed->text.starts_with("WRONGTYPE");
+  const bool is_behind = ticket_ && WaitTicket::is_behind(answer);
   if (is_behind || std::holds_alternative<CommandReply::Nil>(answer.value) ||
       (has_wrong_type && asked.outlasts_type)) {
     if (!facts_.capabilities.has(Capability::Events))

@@ -95,11 +95,6 @@ void Session::ask_executing(Transaction transaction) {
   }
   const std::vector<DatabaseCommand> commands = commands_of(transaction);
   if (watched.empty() && commands.empty()) return confirm_executed({std::move(transaction)});
-  for (const auto& [words, database] : commands) {
-    if (host_.waiters.empty()) break;
-    host_.pushes.note(facts_.commands, host_.waiters, database,
-                      std::vector<std::string_view>{words->begin(), words->end()});
-  }
   Bytes method = encode_exec(unstamped, watched, commands);
   const ReplyEstimate replies = estimate_replies(transaction);
   if (defers(transaction)) {

@@ -20,7 +20,6 @@
 #include "apps/kv/command_monitor.h"
 #include "apps/kv/command_statistics.h"
 #include "apps/kv/discovery.h"
-#include "apps/kv/expected_pushes.h"
 #include "apps/kv/latency_monitor.h"
 #include "apps/kv/request_parser.h"
 #include "apps/kv/script_cache.h"
@@ -202,7 +201,6 @@ class SessionHost {
 
   // What the sessions of a port share.
   Waiters waiters;
-  ExpectedPushes pushes;
   Subscriptions subscriptions;
   KeyTracker tracker;
   std::set<std::uint64_t> named_clients;  ///< Those that are not the default user.

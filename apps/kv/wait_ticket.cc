@@ -57,11 +57,6 @@ Words WaitTicket::wrap(const Words& words, SessionHost& host) {
   return WaitTerms{lease_ms, revision_, fresh_until_ms}.wrap(facts_.life, client_, words);
 }
 
-Words WaitTicket::wrap_early(const Words& words, SessionHost& host) const {
-  const std::int64_t fresh_until_ms = object_time_ms(host, host.replica()) + fresh_time() / 1ms;
-  return WaitTerms{0, WaitTerms::early, fresh_until_ms}.wrap(facts_.life, client_, words);
-}
-
 bool WaitTicket::is_behind(const CommandReply& reply) {
   const auto* const failed = std::get_if<CommandReply::Failure>(&reply.value);
   return failed != nullptr && failed->text.starts_with("BEHIND ");

@@ -18,9 +18,6 @@ namespace parley::resp {
 
 /// The arguments of PARLEY.WAIT.
 struct WaitTerms {
-  /// The revision of an attempt that takes an element or has no effect.
-  static constexpr std::int64_t early = -1;
-
   std::int64_t lease_ms = 0;  ///< Negative: the object only forgets the client.
   std::int64_t revision = 0;
   std::int64_t fresh_until_ms = 0;
@@ -49,8 +46,6 @@ class WaitTicket {
   void postpone_deadline(Duration deadline) { deadline_ = deadline; }
   /// The words of the next attempt. `words` is the command, perhaps for some of its keys.
   Words wrap(const Words& words, SessionHost& host);
-  /// The same for an attempt of Waiters::take_early.
-  Words wrap_early(const Words& words, SessionHost& host) const;
   static bool is_behind(const CommandReply& reply);
   /// Whether the reply is READY, which this then remembers for the next attempt.
   bool take_ready(const CommandReply& reply);

@@ -58,7 +58,6 @@ void Waiters::park(Client client, std::optional<Duration> renewal) {
   const Arrival arrival = arrivals_.at(client);
   Waiter& waiter = waiters_.at(arrival);
   waiter.probing = nullptr;
-  waiter.is_early = false;
   waiter.wakes_at =
       renewal ? std::min(*renewal, waiter.deadline.value_or(*renewal)) : waiter.deadline;
   set_parked(arrival, waiter, true);
@@ -113,25 +112,12 @@ void Waiters::note_change(Queue& queue) {
   if (queue.parked > 0) changed_.insert(&queue);
 }
 
-std::vector<Waiters::Queue*> Waiters::queues_of(std::uint32_t database, std::string_view key) {
-  std::vector<Queue*> found;
+void Waiters::signal(std::uint32_t database, std::string_view key) {
   auto queue = queues_.lower_bound(std::tuple{database, key, std::string_view{}});
   for (; queue != queues_.end(); ++queue) {
-    if (std::get<0>(queue->first) != database || std::get<1>(queue->first) != key) break;
-    found.push_back(&queue->second);
-  }
-  return found;
-}
-
-bool Waiters::has_parked_for(std::uint32_t database, std::string_view key) {
-  return std::ranges::any_of(queues_of(database, key),
-                             [](const Queue* queue) { return queue->parked > 0; });
-}
-
-void Waiters::signal(std::uint32_t database, std::string_view key) {
-  for (Queue* queue : queues_of(database, key)) {
-    queue->signalled_at = ++clock_;
-    note_change(*queue);
+    if (std::get<0>(queue->first) != database || std::get<1>(queue->first) != key) return;
+    queue->second.signalled_at = ++clock_;
+    note_change(queue->second);
   }
 }
 
@@ -186,7 +172,7 @@ std::optional<CommandReply> Waiters::rehearse_in_turn(Waiter& waiter, Rehearsal&
     return rehearsal.run(command.database, command.words);
   const auto yields = [this](const auto& queue) { return yielding_.contains(&queue->second); };
   if (std::ranges::all_of(waiter.queues, yields)) return std::nullopt;
-  std::optional<CommandReply> reply = rehearsal.attempt(waiter.client, command, false);
+  std::optional<CommandReply> reply = rehearsal.attempt(waiter.client, command);
   if (reply) return reply;
   waiter.yields_until = until;
   yielding_ends_ = std::min(yielding_ends_, until);
@@ -229,38 +215,6 @@ bool Waiters::examine(Arrival arrival, Rehearsal& rehearsal, Duration now,
     begin_attempt(arrival, waiter);
     wakes.push_back(std::move(wake));
   }
-  return true;
-}
-
-std::vector<Waiters::Wake> Waiters::take_early(Rehearsal rehearsal, std::span<const Push> pushes) {
-  std::set<std::pair<std::uint32_t, std::string_view>> keys;
-  for (const auto& [database, words] : pushes) {
-    rehearsal.run(database, words);
-    keys.emplace(database, words[1]);
-  }
-  std::vector<Wake> wakes;
-  for (const auto& [database, key] : keys) {
-    for (const Queue* queue : queues_of(database, key)) {
-      for (const Arrival arrival : queue->arrivals) {
-        if (!examine_early(arrival, rehearsal, wakes)) break;
-      }
-    }
-  }
-  return wakes;
-}
-
-/// Returns as `examine` does.
-bool Waiters::examine_early(Arrival arrival, Rehearsal& rehearsal, std::vector<Wake>& wakes) {
-  Waiter& waiter = waiters_.at(arrival);
-  if (!waiter.is_recorded || !waiter.has_parked || !waiter.command.consumes()) return false;
-  // Its element comes with an earlier push, which the copy does not have.
-  if (waiter.is_early) return rehearsal.cancel(waiter.client, waiter.command), true;
-  const bool is_served = rehearsal.attempt(waiter.client, waiter.command, true).has_value();
-  if (!waiter.parked) return true;
-  if (!is_served) return false;
-  waiter.is_early = true;
-  set_parked(arrival, waiter, false);
-  wakes.push_back({.client = waiter.client, .words = waiter.command.words});
   return true;
 }
 
@@ -378,11 +332,6 @@ std::optional<Duration> Waiters::next_deadline() const {
   const Duration first =
       std::min(deadlines_.empty() ? Duration::max() : deadlines_.begin()->first, yielding_ends_);
   return first == Duration::max() ? std::nullopt : std::optional{first};
-}
-
-bool Waiters::is_early(Client client) const {
-  const auto found = arrivals_.find(client);
-  return found != arrivals_.end() && waiters_.at(found->second).is_early;
 }
 
 bool Waiters::is_parked(Client client) const {

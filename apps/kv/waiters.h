@@ -9,9 +9,9 @@
 // A node without a replica cannot tell what a key has, so its clients probe a signalled key in the
 // order of their arrival, until one finds it empty.
 //
-// Two rules only save work. A client yields for a short time if the replica shows that another node
-// has the turn. And a client for which one of this node's pushes has an element makes an early
-// attempt, in the same batch. If that fails, it counts as not made. Pure: time is an argument.
+// A client yields for a short time if the replica shows that another node has the turn. No attempt
+// is sent along with its push: a stall would then let it take an element for a client that has
+// gone. Pure: time is an argument.
 #pragma once
 
 #include <map>
@@ -47,20 +47,12 @@ class Waiters {
     bool renews = false;         ///< The attempt only renews the lease of the wait.
     bool outlasts_type = false;  ///< The client stays blocked if its key has another type.
   };
-  /// A command that may add elements to the key in its second word.
-  struct Push {
-    std::uint32_t database;
-    Words words;
-  };
 
   /// Precondition: the client is not here. `is_recorded`: its first attempt tells the object that
   /// it waits, and the object keeps it from overtaking other clients.
   Joined join(Client client, BlockingCommand command, Duration now, bool is_recorded = false);
   /// The client's attempt found nothing. It makes another one at `renewal`.
   void park(Client client, std::optional<Duration> renewal = {});
-  /// Whether its attempt comes from take_early. If that takes nothing, `park_again` follows.
-  bool is_early(Client client) const;
-  void park_again(Client client) { park(client, waiters_.at(arrivals_.at(client)).wakes_at); }
   /// The attempt left the elements to earlier clients, so the client needs no signal to try again.
   void forget_attempt(Client client) { waiters_.at(arrivals_.at(client)).tried_at = 0; }
   /// To be called before `park` if the attempt found elements that are for earlier clients. Those
@@ -83,8 +75,6 @@ class Waiters {
   std::vector<Wake> take_ready(Rehearsal rehearsal, Duration now);
   /// The same without a replica: the clients that are to probe one signalled key each.
   std::vector<Wake> take_signalled();
-  /// The clients that these pushes, which are about to be submitted, are likely to serve.
-  std::vector<Wake> take_early(Rehearsal rehearsal, std::span<const Push> pushes);
   /// The parked clients whose time is up. A client that has not found its keys empty gets another
   /// attempt, because only the log can confirm that they are.
   std::vector<Wake> take_expired(Duration now);
@@ -102,7 +92,6 @@ class Waiters {
   const BlockingCommand& command_of(Client client) const {
     return waiters_.at(arrivals_.at(client)).command;
   }
-  bool has_parked_for(std::uint32_t database, std::string_view key);
   bool is_parked(Client client) const;
   std::vector<Client> parked_clients() const;
 
@@ -132,7 +121,6 @@ class Waiters {
     Queue* probing = nullptr;
     bool parked = false;
     bool has_parked = false;
-    bool is_early = false;  ///< Of the attempt in flight.
     Finding finding = Finding::None;
     std::optional<Duration> yields_until{};
   };
@@ -140,11 +128,9 @@ class Waiters {
   void set_parked(Arrival arrival, Waiter& waiter, bool parked);
   void note_change(Queue& queue);
   static bool may_retry(const Waiter& waiter);
-  std::vector<Queue*> queues_of(std::uint32_t database, std::string_view key);
   bool examine(Arrival arrival, Rehearsal& rehearsal, Duration now, std::vector<Wake>& wakes);
   std::optional<CommandReply> rehearse_in_turn(Waiter& waiter, Rehearsal& rehearsal, Duration now);
   void stop_yielding();
-  bool examine_early(Arrival arrival, Rehearsal& rehearsal, std::vector<Wake>& wakes);
   void probe(Arrival arrival, Queue& queue, std::vector<Wake>& wakes);
   void begin_attempt(Arrival arrival, Waiter& waiter);
 

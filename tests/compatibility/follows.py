@@ -122,9 +122,9 @@ class Trial(contextlib.ExitStack):
         if self.follower.wait(120) != status or text not in self.log.read_text():
             raise AssertionError(f"expected {status} and {text!r}:\n{self.log.read_text()}")
 
-    def expect_export(self, product: str, expected: dict[str, object]) -> None:
+    def expect_export(self, product: str, expected: dict[str, object], form: str = "rdb") -> None:
         folder = self.cluster.folder
-        form = "rdb-valkey" if product == "valkey" else "rdb"
+        form = "rdb-valkey" if product == "valkey" else form
         command = self.objects("export", str(folder / "dump.rdb"), "--format", form)
         subprocess.run(command, check=True, stdout=subprocess.DEVNULL)
         found = content(self.server("--dir", str(folder), product=product).port)
@@ -217,7 +217,8 @@ def valkey_loads_payloads_and_downloads(trial: Trial) -> None:
     for server in (loaded, restored):
         for read in ("XRANGE s - +", "XREVRANGE s + -", "HPEXPIRETIME h FIELDS 2 a b"):
             expect(ask(server.port, read) == ask(trial.port, read), True)
-    trial.expect_export("redis", content(source.port))
+    for form in ("rdb", "rdb-narrow"):
+        trial.expect_export("redis", content(source.port), form)
 
 
 def shards_and_users_are_copied(trial: Trial) -> None:

@@ -118,7 +118,8 @@ Prepared KeyValues::prepare(ByteView method, std::size_t size_max, PreparationCa
 
 Bytes KeyValues::run(const CommandView& command, script::Preparation* preparation) {
   const Meter meter = meter_for(state_);
-  state_.events.begin_method(meter.memory_max(), state_.cluster_version >= version_with_early_pops);
+  state_.events.begin_method(meter.memory_max(),
+                             state_.cluster_version >= version_with_ordered_arrivals);
   const bool is_prepared = (command.stamp_ms & script::stamp_prepared_bit) != 0;
   const bool is_deferrable = (command.stamp_ms & stamp_deferrable_bit) != 0;
   const bool like_valkey = (command.stamp_ms & stamp_valkey_bit) != 0;
@@ -187,8 +188,9 @@ std::optional<Bytes> KeyValues::adapted_to(ByteView method, std::uint32_t versio
   const auto read = read_method(method);
   const auto* const command = std::get_if<CommandView>(&read);
   if (command == nullptr) return std::nullopt;
-  return rdb::with_wide_payloads(*command, large_method_size_max - method.size(),
-                                 meter_for(State{.cluster_version = version}));
+  // No quota is known here, and a compressed payload must not exhaust the node.
+  const Meter meter{0, 4 * budget_memory_min + 3 * method.size(), budget_steps_min};
+  return rdb::with_wide_payloads(*command, large_method_size_max - method.size(), meter);
 }
 
 std::optional<Bytes> KeyValues::partition(ByteView method) const {

@@ -33,8 +33,8 @@ inline constexpr std::uint32_t version_with_valkey_data = 6;
 inline constexpr std::uint32_t version_with_tracking_marks = 6;
 /// From this one on, the quota does not charge what packing saves (Collection::saved_bytes).
 inline constexpr std::uint32_t version_with_packed_charges = 6;
-/// From this one on, a pop may follow its push at once (waiting.h), and fewer signals are kept.
-inline constexpr std::uint32_t version_with_early_pops = 6;
+/// From this one on, each new wait has a later arrival, and fewer signals are kept.
+inline constexpr std::uint32_t version_with_ordered_arrivals = 6;
 
 inline constexpr std::size_t key_size_max = std::size_t{64} << 10;
 inline constexpr std::size_t value_size_max = std::size_t{512} << 10;

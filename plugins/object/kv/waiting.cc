@@ -217,7 +217,8 @@ void record_wait(Call& call, const std::vector<WaitSource>& sources, std::string
                  std::int64_t lease_ms, std::uint64_t arrival, bool comes_later) {
   const std::int64_t until_ms = call.keys.now_ms() + std::min(lease_ms, wait_lease_ms_max);
   // The next client gets a later arrival, even if no key changes in between.
-  if (call.state.cluster_version >= version_with_early_pops && arrival == call.state.version + 1)
+  if (call.state.cluster_version >= version_with_ordered_arrivals &&
+      arrival == call.state.version + 1)
     ++call.state.version;
   for (const WaitSource& source : sources) {
     const Entry* const entry = comes_later ? call.keys.find(source.key.key) : nullptr;
@@ -230,18 +231,6 @@ CommandReply behind_others() {
   return {CommandReply::Failure{"BEHIND the elements are for earlier clients"}};
 }
 
-/// Whether the client is the earliest of its node, and those of other nodes leave it an element.
-bool has_own_turn(const Call& call, const WaitSource& source, std::string_view client) {
-  const Entry* const entry = call.keys.find(source.key.key);
-  std::size_t elements = elements_for(source.wanted, entry);
-  const std::optional<Waits::Wait> last =
-      call.state.waits.first_by_arrival(source.key, source.wanted, [&](const Waits::Wait& wait) {
-        return wait.until_ms > call.keys.now_ms() &&
-               (node_of_client(wait.client) == node_of_client(client) || --elements == 0);
-      });
-  return last && last->client == client && !is_behind(*last, entry);
-}
-
 /// Whether the client is not recorded, and a recorded one waits for the element that it would take.
 bool joins_behind(const Call& call, const std::vector<WaitSource>& sources,
                   std::string_view client) {
@@ -252,20 +241,6 @@ bool joins_behind(const Call& call, const std::vector<WaitSource>& sources,
     return wait.until_ms > call.keys.now_ms() && !is_behind(wait, entry);
   };
   return call.state.waits.first_by_arrival(source->key, source->wanted, is_entitled).has_value();
-}
-
-CommandReply attempt_early(Call& call, const std::vector<WaitSource>& sources,
-                           std::string_view client) {
-  const WaitSource* const source = first_with_elements(call, sources);
-  if (source == nullptr || !has_own_turn(call, *source, client)) return behind_others();
-  const bool is_deferrable = std::exchange(call.moment.is_deferrable, false);
-  CommandReply reply = run_command(call.state, call.moment, call.words.subspan(wait_words_count),
-                                   Within::Batch, call.keys.database());
-  call.moment.is_deferrable = is_deferrable;
-  if (is_failure(reply) || std::holds_alternative<CommandReply::Nil>(reply.value))
-    return behind_others();
-  end_wait(call, sources, client);
-  return reply;
 }
 
 }  // namespace
@@ -323,11 +298,6 @@ CommandReply run_parley_wait(Call& call) {
   const std::vector<WaitSource> sources = wait_sources(call, *spec, words);
   if (call.meter.is_exceeded()) return over_budget(call.meter);
   if (*lease_ms < 0) return end_wait(call, sources, client), CommandReply{};
-  const bool has_early_pops = call.state.cluster_version >= version_with_early_pops;
-  if (has_early_pops && *revision < 0) {
-    return call.keys.now_ms() < *fresh_until_ms ? attempt_early(call, sources, client)
-                                                : behind_others();
-  }
 
   const auto has_later_elements = [&](const WaitSource& source) {
     return std::cmp_greater(call.keys.version_of(source.key.key), *revision) &&
@@ -336,8 +306,8 @@ CommandReply run_parley_wait(Call& call) {
   if ((spec->flags & writes) != 0 && call.keys.now_ms() >= *fresh_until_ms &&
       std::ranges::any_of(sources, has_later_elements)) {
     // A fresh attempt would only be recorded too.
-    if (has_early_pops && call.moment.is_deferrable && *lease_ms > 0 &&
-        joins_behind(call, sources, client)) {
+    if (call.state.cluster_version >= version_with_ordered_arrivals && call.moment.is_deferrable &&
+        *lease_ms > 0 && joins_behind(call, sources, client)) {
       record_wait(call, sources, client, *lease_ms, arrival_of(call.state, sources, client), true);
       return behind_others();
     }

@@ -9,9 +9,6 @@
 // element which that client can take is deferred, until the client has been served.
 //
 // Clients that are named `node:number` take turns, or those of the leader would win every race.
-//
-// An early attempt, which has a negative revision, follows a push that is not committed yet. Its
-// node may have guessed wrong, so it takes an element in the client's own turn or has no effect.
 #pragma once
 
 #include <functional>

@@ -121,20 +121,6 @@ TEST(SharedCallsTest, ABatchEndsBeforeATransactionThatDeprivesABlockedClient) {
   EXPECT_EQ(store.say("LLEN q"), "(integer) 1");
 }
 
-TEST(SharedCallsTest, AnEarlyAttemptOutOfTurnOrTooLateHasNoEffect) {
-  kv::ReplicaPair store{cluster_version_supported};
-  for (const std::string client : {"b:2", "b:1", "a:1"})
-    store.say("PARLEY.WAIT " + client + " 60000 0 0 BRPOP q 0");
-  store.say("LPUSH q job job");
-  const Bytes before = support::snapshot_of(store);
-  for (const std::string terms :
-       {"b:1 0 -1 2000", "a:1 0 -1 2000", "c:1 0 -1 2000", "b:2 0 -1 1000"})
-    EXPECT_TRUE(store.say("PARLEY.WAIT " + terms + " BRPOP q 0").starts_with("(error) BEHIND"))
-        << terms;
-  EXPECT_TRUE(support::snapshot_of(store) == before);
-  EXPECT_TRUE(store.say("PARLEY.WAIT b:2 0 -1 2000 BRPOP q 0").ends_with("job\""));
-}
-
 TEST(SharedCallsTest, AClientThatComesBetweenAPushAndItsPopNeedsOneAttempt) {
   for (const auto& [version, reply] : {std::pair{5U, "(error) READY"}, {6U, "(error) BEHIND"}}) {
     kv::ReplicaPair store{version};

@@ -134,38 +134,13 @@ class TurnsTest : public test::SessionNode {
   }
 };
 
-TEST_F(TurnsTest, APopDoesNotWaitForTheReplicaToHaveItsPush) {
-  const std::pair<const char*, const char*> cases[] = {
-      {"BRPOP x q 0", "LPUSH q element"},
-      {"BLMOVE q y LEFT LEFT 0", "MULTI; SADD queues q; LPUSH q element; EXEC"},
-      {"BZPOPMIN z 0", "ZADD z 1 element"},
-      {"XREADGROUP GROUP g c BLOCK 0 STREAMS s >", "XADD s * element 1"}};
-  say(0, "XGROUP CREATE s g $ MKSTREAM");
-  lags = true;
-  for (const auto& [pop, push] : cases) {
-    calls = 0;
-    for (const std::size_t client : {10U, 9U}) say(client, pop);
-    catch_up();
-    for (const std::size_t client : {10U, 9U}) {
-      say(0, push);
-      EXPECT_THAT(heard(client), HasSubstr("element")) << pop;
-      catch_up();
-    }
-    EXPECT_EQ(calls, 6) << pop;
-  }
-}
-
-TEST_F(TurnsTest, AnEarlyAttemptThatFailsKeepsTheClientsPlace) {
+TEST_F(TurnsTest, NoPopIsSentBeforeTheReplicaHasItsPush) {
   say(1, "BLPOP q 0");
-  pop_elsewhere();
-  for (const char* rest : {"DEL q; EXEC", "SET q text; EXEC"}) {
-    say(0, std::string{"MULTI; RPUSH q a;"} + rest);
-    EXPECT_EQ(heard(1), "") << rest;
-  }
-  write_elsewhere({"DEL", "q"});
-  write_elsewhere({"RPUSH", "q", "b"});
-  pop_elsewhere();
-  EXPECT_EQ(heard(1), "*2 $1 q $1 b");
+  lags = true;
+  say(0, "RPUSH q a");
+  EXPECT_EQ(calls, 2);
+  catch_up();
+  EXPECT_EQ(heard(1), "*2 $1 q $1 a");
 }
 
 TEST_F(TurnsTest, OnlyTheNodeWhoseTurnItIsMakesAnAttemptUnlessItIsDown) {

@@ -24,8 +24,6 @@ class SessionNode : public ::testing::Test, public SessionHost {
     std::ranges::replace(commands, ';', '\n');
     session(client).receive(view_of(commands + "\n"));
     serve(client);
-    if (version_ >= ExpectedPushes::since_cluster_version)
-      wake(waiters.take_early({replica_, facts_.life}, pushes.take()));
     if (!lags) catch_up();
     return heard(client);
   }
