@@ -84,7 +84,7 @@ class NodeEnvironment : public virtual ControlLog {
   /// and compares no marks of logs.
   virtual bool guards_revisions() const { return true; }
 
-  /// As digest_of_machine_code (core/loader/elf_note.h). Empty if the plugin's file has changed.
+  /// As digest_of_machine_code (core/loader/elf_note.h). Or the build, if its file has changed.
   virtual std::string machine_code_of(const Plugin& plugin) const = 0;
   /// Adds the expiry of certificates, and what the node's clients were told.
   virtual void add_port_facts(dashboard::NodeReport& report) const = 0;

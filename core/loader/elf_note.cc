@@ -288,14 +288,12 @@ std::string_view find_program_text(ByteView file) {
 }
 
 std::string digest_of_machine_code(ByteView file) {
-  std::string_view compiler;
   Fingerprint code;
   for (const ContentSection& section : content_sections(file)) {
-    if (section.is_named(".comment")) compiler = section.content;
     if (section.is_loaded) code.add(view_of(section.content));
   }
-  if (compiler.empty()) return {};
-  return number(fingerprint(view_of(compiler))) + ' ' + number(code.value());
+  // A file may have been stripped of its section table.
+  return number(code.value() == Fingerprint{}.value() ? fingerprint(file) : code.value());
 }
 
 std::variant<PluginFacts, RefusalGrounds> read_plugin_facts(ByteView file) {

@@ -22,8 +22,8 @@ std::variant<PluginFacts, RefusalGrounds> read_plugin_facts(ByteView file);
 /// into `file`. Empty: there is none. Total as well.
 std::string_view find_program_text(ByteView file);
 
-/// "COMPILER CODE": digests of the compiler's name, and of the instructions and initial data, but
-/// not of debug information or build ids. Empty if the file names no compiler. Accepts any bytes.
+/// Covers the instructions and initial data, but no debug information or build id. Accepts any
+/// bytes.
 std::string digest_of_machine_code(ByteView file);
 
 /// The text of the one PARLEY note; a view into `file`.

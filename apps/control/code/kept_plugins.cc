@@ -39,7 +39,8 @@ Error missing_build(const std::string& key, const PluginPin& wanted,
   const auto found = installed.find(key);
   return {ErrorCode::Configuration,
           fmt::format("{}: expected version {} of the plugin, found {}; copy its file to every "
-                      "node, or copy the folder {} from the directory of a node that runs it",
+                      "node, or copy the folder {} from the directory of a node that runs it. "
+                      "After an upgrade of Parley, rebuild a C++ plugin instead",
                       key, wanted.describe(),
                       found == installed.end()  ? "no file"
                       : found->second.is_usable ? PluginPin::parse(found->second.pin).describe()

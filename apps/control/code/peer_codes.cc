@@ -177,8 +177,7 @@ bool PeerCodes::remember_build(PrincipalId peer, InstanceId object, bool is_foun
   return true;
 }
 
-/// Null if none is known. Different compilers make different code of one source, so only the
-/// examples can tell their builds apart.
+/// Null if none is known. Nothing shows whether different machine code has come from one source.
 const char* PeerCodes::difference_of_builds(PrincipalId peer, const ObjectEntry& object) const {
   const InstanceId id = object.instance;
   if (!behaviours_.contains({peer, id}) || !behaviours_.contains({self_, id})) return nullptr;
@@ -186,9 +185,9 @@ const char* PeerCodes::difference_of_builds(PrincipalId peer, const ObjectEntry&
   const Behaviour& own = behaviours_.at({self_, id});
   if (theirs.pin != own.pin && behave_differently(theirs.examples, own.examples))
     return " that gives other results";
-  return is_rebuilt_pin(theirs.pin, own.pin) &&
-                 behave_differently(theirs.machine_code, own.machine_code)
-             ? " from another source, or with other compiler options"
+  return is_rebuilt_pin(theirs.pin, own.pin) && !theirs.machine_code.empty() &&
+                 !own.machine_code.empty() && theirs.machine_code != own.machine_code
+             ? " from another source, compiler or set of options"
              : nullptr;
 }
 

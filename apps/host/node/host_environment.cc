@@ -39,7 +39,7 @@ std::string HostEnvironment::machine_code_of(const Plugin& plugin) const {
   const Bytes* const file = std::get_if<Bytes>(&read);
   const bool is_unchanged =
       file != nullptr && plugin.build.find(to_hex(sha256(*file).bytes)) != std::string::npos;
-  return is_unchanged ? digest_of_machine_code(*file) : "";
+  return is_unchanged ? digest_of_machine_code(*file) : plugin.build;
 }
 
 bool HostEnvironment::has_noted(InstanceId instance, std::string_view ending) const {

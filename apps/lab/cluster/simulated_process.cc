@@ -118,7 +118,7 @@ void SimulatedProcess::write_log(std::vector<StoreChange> changes) {
 }
 
 std::string SimulatedProcess::machine_code_of(const Plugin& plugin) const {
-  return cluster_.machine(node_).trusts_versions ? "" : "simulated " + plugin.build;
+  return cluster_.machine(node_).trusts_versions ? "" : plugin.build;
 }
 
 std::string SimulatedProcess::try_examples(const Plugin& plugin, const Config& config) {
