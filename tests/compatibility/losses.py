@@ -9,7 +9,7 @@ import subprocess
 from pathlib import Path
 
 from hosts import BUILD, ROOT, run_tests, table
-from programs import CounterTest
+from programs import CounterTest, submit
 from servers import ask, wait_until
 
 LOST = "this replica has lost its data"
@@ -100,6 +100,27 @@ class LossTest(CounterTest):
         self.assertIn("--delete counter", refusal)
         hosts.apply(1, "--delete", "counter")
         self.push(1)
+
+    def test_a_program_stops_if_its_store_lacks_a_write_that_no_peer_knows_of(self) -> None:
+        hosts = self.hosts
+        shutil.unpack_archive(ROOT / "tests/fixtures/format_16/counter.tar.xz", hosts.folder)
+        self.write_counter(1)
+        store, older = self.data(0) / "journal", hosts.home(0) / "older"
+        shutil.copytree(store, older)
+        hosts.start(0)
+        self.await_log(0, "r0 is up")
+        submit(hosts, "counter", "push()", "has(301)")
+        hosts.kill(0)
+        verify = [BUILD / "bin/parley", "store", "verify", self.data(0)]
+        self.assertIn(b"journal: intact", subprocess.check_output(verify))
+        shutil.rmtree(store)
+        older.rename(store)
+        self.assertIn(b"journal: damaged", subprocess.run(verify, capture_output=True).stdout)
+        hosts.start(0)
+        self.await_log(0, "fewer writes than journal.receipt records")
+        self.await_log(0, SUSPENDED)
+        hosts.start(1, 2)
+        hosts.expect(0, "GET first", "1")
 
     def test_a_recorded_directory_of_format_14_remembers_which_log_is_lost(self) -> None:
         hosts = self.hosts

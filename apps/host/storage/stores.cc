@@ -21,6 +21,7 @@
 #include "apps/host/storage/disk_reserve.h"
 #include "apps/host/storage/log_mirror.h"
 #include "apps/host/storage/repairable_store.h"
+#include "apps/host/storage/store_receipt.h"
 #include "apps/host/storage/store_remains.h"
 #include "apps/host/storage/store_replacement.h"
 #include "apps/host/storage/store_settings.h"
@@ -42,9 +43,6 @@ Result<int> lock_directory(const std::filesystem::path& directory) {
   return Error{ErrorCode::Io,
                directory.string() + ": another process is already running this node"};
 }
-
-/// No object has this number: here the host keeps the store's own.
-constexpr InstanceId host_instance{0};
 
 /// The number that the store was given; empty: it is new.
 Result<std::string> number_of(Store& store) {
@@ -110,7 +108,7 @@ Result<std::unique_ptr<Stores>> Stores::open(const Tables& tables, PrincipalId s
     if (!instance.hosts.contains(self) || instance.store.name.empty()) continue;
     const Result<std::size_t> place = stores->open_store(instance.store);
     if (!place) return place.error();
-    stores->store_of_instance_[instance.id] = *place;
+    if (Status placed = stores->place_log(instance.id, *place); !placed) return placed.error();
     // A trace holds all that a node starts from.
     if (instance.streams_recovery && tables.deployment.trace.file.empty()) {
       stores->streamed_.insert(instance.id);
@@ -157,6 +155,20 @@ Result<std::size_t> Stores::open_store(const PluginUse& use) {
   stores_.push_back({use, std::move(*store), factory});
   if (factory->durable()) durable_ = true;
   return stores_.size() - 1;
+}
+
+Status Stores::place_log(InstanceId instance, std::size_t place) {
+  const std::lock_guard lock{commit_mutex_};
+  store_of_instance_[instance] = place;
+  Opened& opened = stores_[place];
+  if (tables_->deployment.object(instance) != nullptr || !opened.factory->durable()) return {};
+  if (opened.receipt == nullptr) {
+    auto receipt = std::make_shared<StoreReceipt>(*opened.store);
+    if (Status made = receipt->open(directory_ / opened.use.name); !made) return made;
+    opened.receipt = std::move(receipt);
+  }
+  opened.programs.insert(instance);
+  return {};
 }
 
 /// A store that no instance names any more may hold the guard's log, or logs that are to be erased.
@@ -257,8 +269,7 @@ Result<std::map<InstanceId, Recovered>> Stores::add_instances(const Tables& runn
       return Error{ErrorCode::Io,
                    directory_.string() +
                        ": a store that was not in use has lost data; restart the node to recover"};
-    const std::lock_guard lock{commit_mutex_};
-    store_of_instance_[route.id] = *place;
+    if (Status placed = place_log(route.id, *place); !placed) return placed.error();
     logs[route.id];
   }
   if (Status placed = place_guard(); !placed) return placed.error();
@@ -326,6 +337,7 @@ Status Stores::remove_unused_stores() {
     std::filesystem::rename(directory_ / name, unused, ignored);
     std::filesystem::remove_all(unused, ignored);
     std::filesystem::remove(directory_ / (name + ".settings"), ignored);
+    std::filesystem::remove(StoreReceipt::file_of(directory_ / name), ignored);
   }
   return {};
 }
@@ -397,6 +409,7 @@ Result<bool> Stores::keep_remains(const StoreFactory& factory, const PluginUse& 
     if (done) done = write_with_gaps(**store, std::move(remains));
   }
   store->reset();
+  local_file(StoreReceipt::file_of(place)).discard();  // It is that of a deleted program.
   if (done) done = note_loss(DataLoss::LastAppend);
   if (!done) return done.error();
   const Result<std::filesystem::path> aside = install_replacement(place);
@@ -439,11 +452,15 @@ Result<std::unique_ptr<Store>> Stores::open_numbered(const StoreFactory& factory
   Result<std::string> number = number_of(**store);
   if (!number) return number.error();
   if (const auto known = record_.stores.find(use.name); known != record_.stores.end()) {
-    if (known->second == *number) return store;
+    const Result<Recovered> own_log = (*store)->recover(host_instance);
+    if (!own_log) return own_log.error();
+    const bool is_own = known->second == *number;
+    if (is_own && !StoreReceipt::shows_loss(place, *own_log)) return store;
+    const char* const other = number->empty() ? "an empty store" : "another store";
     store->reset();
     const std::string why = place.string() + ": expected the data that " + record_.node +
                             " wrote here, found " +
-                            (number->empty() ? "an empty store" : "another store");
+                            (is_own ? "fewer writes than " + use.name + ".receipt records" : other);
     if (Status moved = give_up_store(use.name, why); !moved) return moved.error();
     return open_numbered(factory, use);
   }
@@ -560,6 +577,7 @@ Status Stores::commit(std::span<const StoreChange> changes) {
 /// Appends and syncs the changes that go to the guard's store, or all the others.
 Status Stores::write(std::span<const StoreChange> changes, bool with_guard) {
   const std::size_t guards = place_of(guard_instance).value_or(0);
+  const std::span<const StoreChange> batch = changes;
   for (Opened& opened : stores_) opened.touched = false;
   while (!changes.empty()) {
     const std::optional<std::size_t> place = place_of(changes.front().instance);
@@ -577,7 +595,12 @@ Status Stores::write(std::span<const StoreChange> changes, bool with_guard) {
   }
   for (Opened& opened : stores_) {
     if (!opened.touched) continue;
-    if (Status done = opened.store->sync(); !done) return done;
+    const bool needs_receipt =
+        opened.receipt != nullptr && std::ranges::any_of(batch, [&](const StoreChange& change) {
+          return opened.programs.contains(change.instance);
+        });
+    if (Status done = needs_receipt ? opened.receipt->sync() : opened.store->sync(); !done)
+      return done;
     if (std::shared_ptr<void> garbage = opened.store->take_garbage()) {
       reclaimer_ = std::jthread{[garbage = std::move(garbage)]() mutable { garbage.reset(); }};
     }

@@ -27,6 +27,7 @@ namespace parley {
 
 class DiskReserve;
 class RepairableStore;
+class StoreReceipt;
 
 /// The objects and programs of one node share each store, so their settings for it must be equal.
 /// Checks one node, or all of them.
@@ -77,6 +78,7 @@ class Stores {
   std::optional<std::size_t> place_named(const std::string& name) const;
   Status claim();
   Result<std::size_t> open_store(const PluginUse& use);
+  Status place_log(InstanceId instance, std::size_t place);
   Status follow_builds();
   Status open_former_stores();
   Status remove_unused_stores();
@@ -99,6 +101,8 @@ class Stores {
     std::unique_ptr<Store> store;
     const StoreFactory* factory = nullptr;
     bool touched = false;
+    std::set<InstanceId> programs{};  ///< Their commits get a receipt.
+    std::shared_ptr<StoreReceipt> receipt{};
   };
   const Tables* tables_;
   std::shared_ptr<const Tables> later_tables_;  ///< Null before add_instances.

@@ -7,6 +7,7 @@
 #include <nlohmann/json.hpp>
 
 #include "apps/host/startup/failure.h"
+#include "apps/host/storage/store_receipt.h"
 #include "apps/lab/conformance/default_config.h"
 #include "apps/parley/progress_line.h"
 #include "apps/parley/stores/node_directory.h"
@@ -35,6 +36,22 @@ std::map<std::filesystem::path, std::string> stores_in(const NodeDirectory& dire
   return stores;
 }
 
+void compare_with_receipt(const StoreFactory& factory, const Config& config,
+                          const std::filesystem::path& path, StoreReport& report) {
+  const std::filesystem::path receipt = StoreReceipt::file_of(path);
+  if (std::error_code ignored; !std::filesystem::exists(receipt, ignored)) return;
+  const std::vector<LogRemains> logs = factory.read_remains(path, config);
+  const auto own = std::ranges::find(logs, host_instance, &LogRemains::instance);
+  if (own == logs.end()) {
+    if (report.condition != StoreCondition::Intact) return;
+    report.condition = StoreCondition::Unchecked;
+    report.detail = "only a start of the node can compare it with " + receipt.string();
+  } else if (StoreReceipt::shows_loss(path, own->log)) {
+    report.condition = StoreCondition::Damaged;
+    report.detail = "it has fewer writes than " + receipt.string() + " records";
+  }
+}
+
 Result<StoreReport> inspect_store(const PluginScan& plugins, const std::filesystem::path& path,
                                   const std::string& name) {
   std::error_code failure;
@@ -50,7 +67,12 @@ Result<StoreReport> inspect_store(const PluginScan& plugins, const std::filesyst
     return Error{ErrorCode::Configuration,
                  path.string() + ": " + plugins.why_not(PARLEY_KIND_STORE, name)};
   }
-  return loaded.catalogue.store(name)->inspect(path, default_config(*plugin->descriptor));
+  const StoreFactory& factory = *loaded.catalogue.store(name);
+  const Config config = default_config(*plugin->descriptor);
+  Result<StoreReport> report = factory.inspect(path, config);
+  if (report && report->condition != StoreCondition::Damaged)
+    compare_with_receipt(factory, config, (path / "").parent_path(), *report);
+  return report;
 }
 
 const char* condition_name(StoreCondition condition) {
