@@ -8,6 +8,7 @@
 #include "apps/control/code/program_codes.h"
 #include "apps/control/disk_control.h"
 #include "apps/control/repair/divergence_guard.h"
+#include "apps/control/repair/history_monitor.h"
 #include "apps/control/repair/lost_logs.h"
 #include "apps/control/repair/store_checks.h"
 #include "apps/control/revision/registry_frames.h"
@@ -153,6 +154,12 @@ bool NodeControl::admit(const Arrived& arrived) {
     has_contact_ = noted.ok();
     if (!noted) environment_.shut_down(noted.error());
     if (!noted) return false;
+  }
+  // A node that has voted must know of the history even if its store is damaged. HistoryMonitor
+  // repeats a write that has failed.
+  if (!has_recorded_history_ && history_id_on(environment_.kernel(), arrived.frame.instance) != 0) {
+    has_recorded_history_ = true;
+    static_cast<void>(record_known_cluster(environment_.directory()).ok());
   }
   const bool is_foreign =
       revisions_ != nullptr && (revisions_->objection(arrived.from) != nullptr ||

@@ -98,6 +98,7 @@ class NodeControl final : public PeerFilter {
   std::unique_ptr<RejoinWatch> rejoin_;
   std::optional<Duration> stop_began_;
   bool is_reloading_ = false;
+  bool has_recorded_history_ = false;
   bool has_contact_ = false;  ///< The directory no longer says that no peer has sent a statement.
 };
 

@@ -80,7 +80,9 @@ void Node::State::release_held() {
   if (!std::exchange(may_release, false)) return;
   for (Hosted& each : instances) {
     if (each.guarded && !each.suspension && guard->has_lost(each.id))
-      each.suspension = "it lost data that it cannot restore; run `parley apply FILE --renew NAME`";
+      each.suspension =
+          "it lost data that it cannot restore, and waits for a renewal (`parley apply --renew` "
+          "forces one)";
   }
   // One by one, because a timer's step may cancel the next.
   const auto is_free = [&](const TimerKey& key) { return !is_held(*hosted(key.instance)); };
