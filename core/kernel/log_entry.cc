@@ -8,13 +8,12 @@ namespace parley {
 
 SharedBytes wrap(const LogHead& head, ByteView record) {
   Bytes out;
-  out.reserve(record.size() + 2);
+  out.reserve(2);
   Writer writer{out};
   writer.varint(head.finished.size());
   for (const PublicationId id : head.finished) writer.varint(id.value);
   encode_publications(writer, head.begun);
-  writer.raw(record);
-  return SharedBytes{out};
+  return SharedBytes{out, record};
 }
 
 namespace {
