@@ -79,6 +79,10 @@ add_subdirectory(apps)
 # These plugins are compiled from sources. CI's sanitizer builds leave them out, because they would
 # have to build the whole command to compile them; their tests interpret the sources.
 if(NOT PARLEY_SANITIZE OR PARLEY_SANITIZE_FULL)
+  parley_add_program(proved_paxos ${PARLEY_EXAMPLES}/multi_paxos/multi_paxos.mommie)
+  # GCC 12 wrongly reports an overread in the comparison of two batches.
+  target_compile_options(backend_proved_paxos PRIVATE
+    $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overread>)
   parley_add_program(pbft ${PARLEY_EXAMPLES}/pbft/pbft.mommie)
   parley_add_program(hotstuff ${PARLEY_EXAMPLES}/hotstuff/hotstuff.mommie)
   parley_add_program(kvlock_kv ${PARLEY_EXAMPLES}/kvlock/kvlock.ado ADO KV)

@@ -147,7 +147,9 @@ void RoleMachine::recover(const Recovered& recovered, Effects& effects) {
   firing_.answers.is_replay = true;
   last_record_ = recovered.snapshot_index;
   if (!recovered.snapshot_chunks.empty()) {
-    const Bytes image = joined(recovered.snapshot_chunks);
+    const std::vector<Bytes>& chunks = recovered.snapshot_chunks;
+    const Bytes copy = chunks.size() == 1 ? Bytes{} : joined(chunks);
+    const Bytes& image = chunks.size() == 1 ? chunks.front() : copy;
     image_bytes_ = image.size();
     restore(image, replay);
   }

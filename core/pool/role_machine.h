@@ -80,6 +80,7 @@ class RoleMachine final : public Machine {
 
  private:
   friend class RoleSuccession;
+  friend class SteppedSnapshot;
 
   class OwnRole {
    public:

@@ -21,6 +21,7 @@ WORKING_MIN = {
     "primary_backup": 25,
     "vertical_paxos": 25,
     "caspaxos": 21,
+    "proved_paxos": 25,
     "multi_paxos.mommie": 25,
     "pbft": 24,
     "hotstuff": 24,

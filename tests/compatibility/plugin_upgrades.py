@@ -252,6 +252,15 @@ class UpgradeTest(CounterTest):
         hosts.start(0, 1)
         self.push(120)
 
+    def test_a_recorded_directory_of_format_17_has_its_snapshot_in_parts(self) -> None:
+        hosts = self.hosts
+        shutil.unpack_archive(ROOT / "tests/fixtures/format_17/proved_paxos.tar.xz", hosts.folder)
+        hosts.backend = "'proved_paxos'"
+        hosts.write()
+        hosts.start(0, 1)
+        hosts.expect(0, "GET first", "1")
+        hosts.expect(1, "STRLEN large", "6000000")
+
     def test_a_build_with_the_same_version_replays_no_acknowledged_call(self) -> None:
         hosts = self.hosts
         hosts.tables, hosts.served = table("meter", "'meter'"), ["meter"]
@@ -325,17 +334,20 @@ class UpgradeTest(CounterTest):
         self.assertNotIn("Warning", hosts.parley(2, "plan"))
 
     def test_a_founder_whose_build_gives_other_results_does_not_serve(self) -> None:
-        self.expect_founder_refused("-DFACTOR=2", "that gives other results")
+        self.expect_founder_refused(["-DFACTOR=2"], "that gives other results")
 
     def test_a_founder_whose_build_differs_beyond_its_examples_does_not_serve(self) -> None:
-        self.expect_founder_refused("-DFACTOR=(meter->total<99?1:2)", "from another source")
+        compiler = self.hosts.folder / "compiler.h"
+        compiler.write_text('#ident "another compiler"\n')
+        options = ["-DFACTOR=(meter->total<99?1:2)", f"-include{compiler}"]
+        self.expect_founder_refused(options, "from another source")
 
-    def expect_founder_refused(self, option: str, reason: str) -> None:
+    def expect_founder_refused(self, options: list[str], reason: str) -> None:
         hosts = self.hosts
         hosts.tables, hosts.served = table("meter", "'meter'"), ["meter"]
         hosts.install_meter([0])
         hosts.install_meter([1], "-g")
-        hosts.install_meter([2], option)
+        hosts.install_meter([2], *options)
         hosts.begin()
         add_one("meter")(hosts, 1)
         self.assertIn(reason, hosts.log(2))

@@ -121,6 +121,12 @@ ByzantineClient::ByzantineClient(const ByzantineClient& other)
 }
 
 void ByzantineClient::step(const Input& input, Effects& effects) {
+  const std::size_t first = effects.size();
+  if (!now_.view_change.step(input, *this, effects)) dispatch(input, effects);
+  now_.view_change.shorten_timers(durable_.view, std::span{effects}.subspan(first));
+}
+
+void ByzantineClient::dispatch(const Input& input, Effects& effects) {
   if (const Submit* submit = std::get_if<Submit>(&input)) return on_submit(*submit, effects);
   const TimerFired* fired = std::get_if<TimerFired>(&input);
   if (fired != nullptr && fired->timer == timer_send) return send(effects);
@@ -563,6 +569,7 @@ void ByzantineClient::encode(StateWriter& out) const {
   out.flag(now_.events.has_value());
   if (now_.events) now_.events->encode(out);
   now_.batch_delay.encode(out);
+  now_.view_change.encode(out);
 }
 
 }  // namespace parley

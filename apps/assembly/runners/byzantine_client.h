@@ -15,6 +15,7 @@
 #include "apps/assembly/runners/batch_delay.h"
 #include "apps/assembly/runners/call_results.h"
 #include "apps/assembly/runners/event_follower.h"
+#include "apps/assembly/runners/planned_view_change.h"
 #include "apps/assembly/runners/result_downloads.h"
 #include "apps/assembly/runners/role_runner.h"
 #include "apps/assembly/runners/state_fetcher.h"
@@ -93,6 +94,7 @@ class ByzantineClient final : public RoleRunner, public EventSource, public Gate
     std::deque<Push> queue{};
     std::size_t queue_bytes = 0;
     BatchDelay batch_delay{};
+    PlannedViewChange view_change{};
     std::map<std::uint64_t, OpenCall> open{};                  ///< By id.
     std::map<std::uint64_t, std::vector<Push>> downloading{};  ///< By the id of their call.
     std::optional<feed::Follower> events{};
@@ -114,6 +116,7 @@ class ByzantineClient final : public RoleRunner, public EventSource, public Gate
     bool tick_timer_runs = false;
   };
 
+  void dispatch(const Input& input, Effects& effects);
   void on_submit(const Submit& submit, Effects& effects);
   Outcome on_pull(ByteView value, Effects& effects);
   Outcome on_invoke(ByteView value);

@@ -51,16 +51,20 @@ Bytes ByzantineReplica::Executor::call(std::string_view function, ByteView argum
   return function == "execute" ? replica_.execute(arguments) : Bytes{};
 }
 
-Bytes ByzantineReplica::Executor::snapshot() const {
-  const State& state = replica_.state_;
+Bytes ByzantineReplica::snapshot_head() const {
   Bytes bytes;
   Writer out{bytes};
-  out.bytes(state.head.encode());
-  out.flag(state.in_slot);
-  state.marks.write(out);
-  out.varint(state.view);
-  out.varint(state.leader ? std::uint64_t{state.leader->value} + 1 : 0);
-  state.object->snapshot(bytes);
+  out.bytes(state_.head.encode());
+  out.flag(state_.in_slot);
+  state_.marks.write(out);
+  out.varint(state_.view);
+  out.varint(state_.leader ? std::uint64_t{state_.leader->value} + 1 : 0);
+  return bytes;
+}
+
+Bytes ByzantineReplica::Executor::snapshot() const {
+  Bytes bytes = replica_.snapshot_head();
+  replica_.state_.object->snapshot(bytes);
   return bytes;
 }
 
@@ -104,6 +108,7 @@ ByzantineReplica::ByzantineReplica(const ByzantineReplica& other)
       held_(other.held_),
       events_(other.events_),
       repeats_(other.repeats_),
+      view_change_(other.view_change_),
       slots_since_start_(other.slots_since_start_) {
   machine().attach(&executor_);
 }
@@ -112,12 +117,15 @@ void ByzantineReplica::step(const Input& input, Effects& effects) {
   const bool starts = std::holds_alternative<Start>(input);
   const std::size_t first = effects.size();
   effects_seen_ = 0;
-  if (const Submit* submit = std::get_if<Submit>(&input)) {
-    on_submit(*submit, effects);
-  } else if (!step_transfer(input, effects) && !held_.step(input, effects) &&
-             !take_poll(input, effects)) {
-    run(input, effects);
+  if (starts) {
+    start_role(std::get<Start>(input), effects);
+  } else if (!step_snapshots(input, effects) && !step_transfer(input, effects) &&
+             !held_.step(input, effects) && !take_poll(input, effects) &&
+             !view_change_.step(input, *this, effects)) {
+    const Submit* const submit = std::get_if<Submit>(&input);
+    submit == nullptr ? run(input, effects) : on_submit(*submit, effects);
   }
+  view_change_.shorten_timers(state_.view, std::span{effects}.subspan(first));
   if (serves_whole_store()) repeats_.filter(effects, first);
   if (starts) slots_since_start_ = 0;
   follow_role(starts, effects);
@@ -141,8 +149,12 @@ bool ByzantineReplica::take_poll(const Input& input, Effects& effects) {
 }
 
 void ByzantineReplica::on_submit(const Submit& submit, Effects& effects) {
-  if (submit.port == port_compaction) return effects.push_back(Reply{submit.request, {}});
-  if (submit.port == port_checkpoint) return on_checkpoint(submit.request, effects);
+  if (submit.port == port_transfer_leadership) {
+    const auto transfer = decode<LeadershipTransfer>(submit.value);
+    if (transfer && awaits_transfer(*transfer))
+      view_change_.announce(state_.view, transfer->candidates | clients_, effects);
+    return effects.push_back(answer_to(submit.request, {}));
+  }
   if (submit.port != port_host_clock) {
     const OutcomeKind kind = submit.port == port_pull ? OutcomeKind::NoQuorum : OutcomeKind::Stale;
     return effects.push_back(answer_to(submit.request, {.kind = kind}));
@@ -284,6 +296,11 @@ bool ByzantineReplica::install(transfer::FetchedState& state, Effects& /*effects
   return true;
 }
 
+bool ByzantineReplica::awaits_transfer(const LeadershipTransfer& transfer) const {
+  return transfer.is_stopping && are_members_current() && state_.leader == self_ &&
+         !view_change_.has_announced(state_.view);
+}
+
 ReplicaStatus ByzantineReplica::replica_status() const {
   const bool leads = state_.leader == self_;
   return {.leads = leads,
@@ -302,6 +319,8 @@ void ByzantineReplica::encode(StateWriter& out) const {
   repeats_.encode(out);
   held_.encode(out);
   events_.encode(out);
+  encode_snapshots(out);
+  view_change_.encode(out);
 }
 
 }  // namespace parley

@@ -11,6 +11,7 @@
 #include "apps/assembly/runners/call_results.h"
 #include "apps/assembly/runners/event_publisher.h"
 #include "apps/assembly/runners/held_results.h"
+#include "apps/assembly/runners/planned_view_change.h"
 #include "apps/assembly/runners/repeat_limiter.h"
 #include "apps/assembly/runners/replica_runner.h"
 #include "core/api/managed_object.h"
@@ -30,6 +31,7 @@ class ByzantineReplica final : public ReplicaRunner, public ObservableBackend {
     return std::make_unique<ByzantineReplica>(*this);
   }
   ReplicaStatus replica_status() const override;
+  bool awaits_transfer(const LeadershipTransfer& transfer) const override;
   /// A gateway that has read the events up to this position has all of this replica's.
   std::uint64_t events_position() const { return events_.end(); }
   const Object* committed_state() const override { return &*state_.object; }
@@ -96,6 +98,8 @@ class ByzantineReplica final : public ReplicaRunner, public ObservableBackend {
   bool serves_whole_store() const;
   bool take_poll(const Input& input, Effects& effects);
 
+  const Object& replica_state() const override { return *state_.object; }
+  Bytes snapshot_head() const override;
   TransferMarks& transfer_marks() override { return state_.marks; }
   std::uint64_t slots_covered() const override { return state_.head.slots; }
   std::optional<transfer::KeptState> current_state() const override;
@@ -108,6 +112,7 @@ class ByzantineReplica final : public ReplicaRunner, public ObservableBackend {
   HeldResults held_;
   feed::Publisher events_{};
   RepeatLimiter repeats_{};
+  PlannedViewChange view_change_{};
   Executor executor_{*this};
   std::uint64_t slots_since_start_ = 0;  ///< For readiness; neither replayed nor fetched.
 

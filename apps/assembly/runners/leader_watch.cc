@@ -173,6 +173,19 @@ std::optional<PrincipalId> LeaderWatch::leader() const {
   return may_be_older ? named_ : std::nullopt;
 }
 
+std::optional<PrincipalId> LeaderWatch::best_follower(const PrincipalSet& among,
+                                                      std::uint64_t slots_min) const {
+  std::optional<PrincipalId> best;
+  for (const auto& [id, peer] : peers_) {
+    if (!term_ || !among.contains(id) || !peer.is_heard() ||
+        peer.beat.echoed_term != term_->number || peer.beat.slots < slots_min)
+      continue;
+    best = id;
+    slots_min = peer.beat.slots + 1;
+  }
+  return best;
+}
+
 bool LeaderWatch::is_stalled() const {
   if (!term_ || std::max(term_->without_quorum, term_->without_decision) < patience_min) {
     return false;

@@ -84,6 +84,14 @@ class LeaderWatch {
 
   /// The other member to which calls should go.
   std::optional<PrincipalId> leader() const;
+  bool hears_leader() const { return latest_leader(false).has_value(); }
+  bool is_majority(const PrincipalSet& nodes) const {
+    return (nodes & members_).size() > members_.size() / 2;
+  }
+  /// If this member leads: its follower among these with the most slots, if that has `slots_min`.
+  std::optional<PrincipalId> best_follower(const PrincipalSet& among,
+                                           std::uint64_t slots_min) const;
+  PrincipalSet peers() const { return members_ - PrincipalSet{self_}; }
   /// Whether this member leads, but has lost its quorum or decides nothing.
   bool is_stalled() const;
   std::uint64_t round() const { return round_; }

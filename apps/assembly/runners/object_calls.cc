@@ -15,8 +15,11 @@ constexpr std::uint64_t terms_max = std::uint64_t{1} << (64 - branch_counter_bit
 }  // namespace
 
 void ObjectRole::on_submit(const Submit& submit, Effects& effects) {
-  if (submit.port == port_compaction) return effects.push_back(Reply{submit.request, {}});
-  if (submit.port == port_checkpoint) return on_checkpoint(submit.request, effects);
+  if (submit.port == port_transfer_leadership) {
+    const auto transfer = decode<LeadershipTransfer>(submit.value);
+    if (transfer && awaits_transfer(*transfer)) election_.begin(*transfer, *watch_);
+    return effects.push_back(answer_to(submit.request, {}));
+  }
   if (submit.port == port_delay) {
     if (watch_) watch_->on_own_delay(submit.value);
     return;
@@ -154,6 +157,12 @@ void ObjectRole::encode(StateWriter& out) const {
   branches_.encode(out);
   if (watch_) watch_->encode(out);
   parts_.encode(out);
+  encode_snapshots(out);
+  if (are_members_current()) {
+    reporter_.encode(out);
+    election_.encode(out);
+    if (leader_) leader_->reads.encode(out);
+  }
   const auto write_calls = [&](const auto& calls, const auto& write) {
     out.varint(calls.size());
     for (const auto& call : calls) {

@@ -37,10 +37,15 @@ void ObjectRole::Replica::begin_at(Reader& in) {
   if (in.ok()) log_.begin_after(commit_, position);
 }
 
-Bytes ObjectRole::Replica::snapshot() const {
+Bytes ObjectRole::Replica::snapshot_head() const {
   Bytes bytes = head();
   Writer out{bytes};
   if (marks) marks->write(out);
+  return bytes;
+}
+
+Bytes ObjectRole::Replica::snapshot() const {
+  Bytes bytes = snapshot_head();
   state_->snapshot(bytes);
   return bytes;
 }
@@ -94,6 +99,8 @@ ObjectRole::ObjectRole(const ObjectRole& other)
       pulls_(other.pulls_),
       watch_(other.watch_),
       parts_(other.parts_),
+      reporter_(other.reporter_),
+      election_(other.election_),
       is_legacy_(other.is_legacy_),
       starting_(other.starting_),
       calls_timer_runs_(other.calls_timer_runs_) {
@@ -107,6 +114,7 @@ void ObjectRole::act_as_earlier_release() {
 }
 
 void ObjectRole::step(const Input& input, Effects& effects) {
+  if (reporter_.step(input, replica_->slots, effects)) return;
   const std::size_t first = effects.size();
   if (!transfers_state() || !step_transfer(input, effects)) {
     dispatch(input, effects);
@@ -115,21 +123,32 @@ void ObjectRole::step(const Input& input, Effects& effects) {
     if (is_behind_own_state() && !starts) restore_role(effects);
     follow_role(starts, effects);
     if (starts && watch_) watch_->start(log_state(), effects);
+    if (leader_ && !log_state().has_proposals && leader_->reads.is_idle() && !is_drawing())
+      election_.on_drained(leader_->term, effects);
   }
   if (watch_) parts_.split(effects, first, watch_->maybe_older());
 }
 
 void ObjectRole::dispatch(const Input& input, Effects& effects) {
+  if (step_snapshots(input, effects)) return;
   if (const Submit* submit = std::get_if<Submit>(&input)) return on_submit(*submit, effects);
   const TimerFired* fired = std::get_if<TimerFired>(&input);
-  if (fired != nullptr && fired->timer == timer_batch) return propose_batch(effects);
+  if (fired != nullptr && fired->timer == timer_batch) {
+    if (leader_) leader_->reads.ask(effects);
+    if (leader_) serve_reads(effects);
+    return propose_batch(effects);
+  }
+  if (fired != nullptr && fired->timer == ReadIndex::timer) {
+    if (leader_) read_after_next_slot(leader_->reads.on_timer(), effects);
+    return;
+  }
   if (fired != nullptr && fired->timer == timer_calls) return on_calls_timer(effects);
   if (watch_) {
     if (fired != nullptr && fired->timer == LeaderWatch::timer) return on_watch_timer(effects);
     if (const auto* deliver = std::get_if<Deliver>(&input)) return on_deliver(*deliver, effects);
   }
   starting_ = std::holds_alternative<Start>(input);
-  run(input, effects);
+  starting_ ? start_role(std::get<Start>(input), effects) : run(input, effects);
   starting_ = false;
 }
 
@@ -143,6 +162,18 @@ void ObjectRole::on_deliver(const Deliver& deliver, Effects& effects) {
   if (deliver.type == PartsReceipt::type && parts_.on_receipt(deliver.issuer, deliver.record))
     return;
   if (deliver.type == type_delay && watch_->on_delay(deliver.issuer, deliver.record)) return;
+  if (deliver.type == AppliedReport::type) {
+    const std::optional<AppliedReport> report = decode<AppliedReport>(deliver.record);
+    if (!report || !leader_) return;
+    leader_->reads.on_report(deliver.issuer, *report, leader_->next.slot, effects);
+    return serve_reads(effects);
+  }
+  if (deliver.type == PlannedElection::type_request) {
+    if (leader_ || !election_.on_request(deliver.issuer, deliver.record, *watch_)) return;
+    watch_->on_campaign();
+    ask(input_lead, {}, effects);
+    return;
+  }
   watch_->on_statement(deliver.issuer);
   const std::optional<StatementPart> part =
       deliver.type == StatementPart::type ? decode<StatementPart>(deliver.record) : std::nullopt;
@@ -155,6 +186,10 @@ void ObjectRole::on_deliver(const Deliver& deliver, Effects& effects) {
 
 void ObjectRole::on_watch_timer(Effects& effects) {
   if (can_tag_slots()) watch_->assume_all_upgraded();
+  if (are_members_current()) {
+    election_.on_tick(replica_->slots, *watch_);
+    if (leader_) read_after_next_slot(leader_->reads.on_tick(effects), effects);
+  }
   const LeaderWatch::Action action = watch_->on_tick(log_state(), effects);
   if (action == LeaderWatch::Action::Campaign) ask(input_lead, {}, effects);
   if (action == LeaderWatch::Action::Probe && !offer_slot(effects)) watch_->on_probe_refused();
@@ -168,6 +203,10 @@ LeaderWatch::LogState ObjectRole::log_state() const {
 std::optional<PrincipalId> ObjectRole::other_leader() const {
   if (is_serving()) return std::nullopt;
   return watch_ ? watch_->leader() : other_;
+}
+
+bool ObjectRole::awaits_transfer(const LeadershipTransfer& transfer) const {
+  return watch_ && are_members_current() && election_.is_awaited(transfer, *watch_);
 }
 
 ReplicaStatus ObjectRole::replica_status() const {
@@ -214,9 +253,10 @@ bool ObjectRole::hear(const Output& output, Effects& effects) {
 
 void ObjectRole::on_leads(Reader in, Effects& effects) {
   stop_leading(effects);
-  leader_ = Leader{};
-  leader_->term = in.varint();
-  leader_->first = in.varint();
+  const std::uint64_t term = in.varint();
+  const std::uint64_t first = in.varint();
+  leader_ = Leader{{watch_ ? watch_->peers() : PrincipalSet{}, term, first}, term, first};
+  election_.on_leads();
   leader_->next.slot = leader_->first;
   if (watch_) watch_->on_leads(leader_->term);
   effects.push_back(Note{&object_role_notes::leads, {leader_->term, leader_->first}});
@@ -253,11 +293,7 @@ void ObjectRole::on_decided(Reader in, Effects& effects) {
     ++waiting;
   }
   ++replica_->slots;
-  for (const Read& read : batch.reads) {
-    effects.push_back(
-        answer_to(read.request, {.position = replica_->log().position_at(replica_->commit()),
-                                 .value = replica_->read(read.method)}));
-  }
+  for (const Read& read : batch.reads) answer_read(read.request, read.method, effects);
   if (leader_ && leader_->has_queued()) expect_batch(effects);
   serve_pulls(effects);
 }
@@ -287,6 +323,8 @@ void ObjectRole::stop_leading(Effects& effects) {
   for (const Batch& batch : leader_->proposed) refuse(batch, OutcomeKind::Unknown, effects);
   for (const Batch& batch : leader_->full) refuse(batch, OutcomeKind::Stale, effects);
   refuse(leader_->next, OutcomeKind::Stale, effects);
+  for (const ReadIndex::Read& read : leader_->reads.take_all())
+    effects.push_back(answer_to(read.request, {.kind = OutcomeKind::Stale}));
   leader_.reset();
   if (watch_) watch_->on_deposed();
   replica_->give_up();

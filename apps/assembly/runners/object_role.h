@@ -12,7 +12,8 @@
 #include <optional>
 #include <vector>
 
-#include "apps/assembly/runners/leader_watch.h"
+#include "apps/assembly/runners/planned_election.h"
+#include "apps/assembly/runners/read_index.h"
 #include "apps/assembly/runners/replica_runner.h"
 #include "apps/assembly/runners/statement_parts.h"
 #include "core/api/managed_object.h"
@@ -31,6 +32,7 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend, public Obse
   void encode(StateWriter& out) const override;
   std::unique_ptr<Machine> clone() const override { return std::make_unique<ObjectRole>(*this); }
   ReplicaStatus replica_status() const override;
+  bool awaits_transfer(const LeadershipTransfer& transfer) const override;
   bool takes_calls() const override;
   void step_call(DirectCall call, Effects& effects) override;
   const Object* committed_state() const override { return watch_ ? &replica_->state() : nullptr; }
@@ -79,6 +81,8 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend, public Obse
 
     /// Where the state stands in the log.
     Bytes head() const;
+    /// `head` and `marks`.
+    Bytes snapshot_head() const;
     /// Takes the position that `head` wrote. The reader fails if it is malformed.
     void begin_at(Reader& in);
     bool install(transfer::FetchedState& state);
@@ -136,6 +140,7 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend, public Obse
     bool empty() const { return methods_count == 0 && reads.empty(); }
   };
   struct Leader {
+    ReadIndex reads;
     std::uint64_t term = 0;
     std::uint64_t first = 0;     ///< Slots are its own from here on.
     std::uint64_t branches = 0;  ///< Opened so far.
@@ -164,13 +169,18 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend, public Obse
   // Failure detection.
   void on_watch_timer(Effects& effects);
   LeaderWatch::LogState log_state() const;
-  /// Whether this member leads and is not stalled.
-  bool is_serving() const { return leader_ && !(watch_ && watch_->is_stalled()); }
+  /// Whether this member leads, is not stalled, and transfers no leadership.
+  bool is_serving() const {
+    return leader_ && !election_.is_running() && !(watch_ && watch_->is_stalled());
+  }
   /// The member to which calls go, unless this one serves them.
   std::optional<PrincipalId> other_leader() const;
 
   // Slots (object_slots.cc).
   void add_to_batch(RequestId request, Branches::Pushed& pushed, Effects& effects);
+  void serve_reads(Effects& effects);
+  void read_after_next_slot(std::vector<ReadIndex::Read> reads, Effects& effects);
+  void answer_read(RequestId request, ByteView method, Effects& effects);
   bool make_room_for(const std::vector<SharedBytes>& methods);
   static void expect_batch(Effects& effects);
   void propose_batch(Effects& effects);
@@ -179,7 +189,9 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend, public Obse
   /// Reads a slot's count and its tag, if it has one. Returns how many methods follow.
   static std::uint64_t skip_to_methods(Reader& list);
 
-  // State transfer.
+  // Snapshots and state transfer.
+  const Object& replica_state() const override { return replica_->state(); }
+  Bytes snapshot_head() const override { return replica_->snapshot_head(); }
   TransferMarks& transfer_marks() override { return replica_->marks.value(); }
   std::uint64_t slots_covered() const override { return replica_->slots; }
   std::optional<transfer::KeptState> current_state() const override;
@@ -204,6 +216,8 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend, public Obse
   std::vector<Pull> pulls_{};
   std::optional<LeaderWatch> watch_{};  ///< Only on a member.
   StatementParts parts_;
+  AppliedReporter reporter_{};
+  PlannedElection election_{};
   bool is_legacy_ = false;  ///< See act_as_earlier_release.
   bool starting_ = false;   ///< Whatever the role tells may be of an earlier life.
   bool calls_timer_runs_ = false;

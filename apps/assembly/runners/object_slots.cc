@@ -47,6 +47,12 @@ bool ObjectRole::can_tag_slots() const {
 }
 
 void ObjectRole::add_to_batch(RequestId request, Branches::Pushed& pushed, Effects& effects) {
+  // A read after undecided writes has to wait for a sync anyway.
+  if (pushed.only_reads && watch_ && are_members_current() &&
+      replica_->log().last() == replica_->commit()) {
+    if (leader_->reads.is_idle()) expect_batch(effects);
+    if (leader_->reads.admit({request, pushed.methods.back()})) return;
+  }
   if (!leader_->has_queued()) expect_batch(effects);
   if (!pushed.only_reads && !is_legacy_ && !make_room_for(pushed.methods)) {
     effects.push_back(Note{&runner_notes::queue_full, {leader_->full.size()}});
@@ -70,6 +76,27 @@ void ObjectRole::add_to_batch(RequestId request, Branches::Pushed& pushed, Effec
     batch.pushes.push_back({{request}, replica_->log().last()});
   }
   expect_calls(effects);
+}
+
+void ObjectRole::serve_reads(Effects& effects) {
+  std::vector<ReadIndex::Read> reads = leader_->reads.take_confirmed();
+  if (!reads.empty() && !leader_->reads.is_idle()) expect_batch(effects);
+  if (replica_->slots < leader_->reads.slots_needed())
+    return read_after_next_slot(std::move(reads), effects);
+  for (const ReadIndex::Read& read : reads) answer_read(read.request, read.method, effects);
+}
+
+void ObjectRole::read_after_next_slot(std::vector<ReadIndex::Read> reads, Effects& effects) {
+  if (reads.empty()) return;
+  for (ReadIndex::Read& read : reads)
+    leader_->next.reads.push_back({{read.request}, std::move(read.method)});
+  expect_batch(effects);
+  expect_calls(effects);
+}
+
+void ObjectRole::answer_read(RequestId request, ByteView method, Effects& effects) {
+  effects.push_back(answer_to(request, {.position = replica_->log().position_at(replica_->commit()),
+                                        .value = replica_->read(method)}));
 }
 
 /// Begins another slot if the methods do not fit into the next one. False: too much is queued.

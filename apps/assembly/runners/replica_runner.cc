@@ -5,12 +5,14 @@
 #include <utility>
 
 #include "apps/assembly/runners/runner_notes.h"
+#include "core/objects/session_object.h"
 
 namespace parley {
 namespace {
 
 /// A role that has more to fire than one step allows takes no input, so it gets several chances.
 constexpr std::uint32_t restored_offers_max = 4;
+constexpr std::uint32_t cluster_version_current_runners = 6;
 
 }  // namespace
 
@@ -20,6 +22,44 @@ ReplicaRunner::ReplicaRunner(RoleSpec role, const BackendSpec& spec, std::size_t
       restored_(find_role_port(spec.role_inputs, "restored")),
       source_((spec.members | spec.clients) - PrincipalSet{spec.self}, spec.hash),
       fetcher_(spec.members - PrincipalSet{spec.self}, attestations, spec.hash) {}
+
+bool ReplicaRunner::are_members_current() const {
+  return snapshots_.is_in_charge();
+}
+
+void ReplicaRunner::start_role(const Start& start, Effects& effects) {
+  writes_in_background_ = start.background_writes;
+  const std::optional<Recovered> whole = SteppedSnapshot::assemble(start.recovered);
+  run(Start{start.self, start.membership, whole ? *whole : start.recovered, start.background_writes,
+            start.replays_old_trace},
+      effects);
+}
+
+bool ReplicaRunner::step_snapshots(const Input& input, Effects& effects) {
+  const auto* const submit = std::get_if<Submit>(&input);
+  const auto* const fired = std::get_if<TimerFired>(&input);
+  if (fired != nullptr && fired->timer == SteppedSnapshot::timer) {
+    const ReplicaStatus status = replica_status();
+    snapshots_.on_timer(machine(), snapshot_head(), replica_state(),
+                        {status.committed, status.last}, effects);
+  } else if (submit == nullptr ||
+             (submit->port != port_compaction && submit->port != port_checkpoint)) {
+    return false;
+  } else if (submit->port == port_compaction) {
+    snapshots_.is_in_charge() ? snapshots_.on_order(*submit, machine(), effects)
+                              : effects.push_back(Reply{submit->request, {}});
+  } else if (snapshots_.is_in_charge() && !submit->value.empty()) {
+    snapshots_.on_checkpoint(submit->request);
+  } else {
+    snapshots_.abandon();
+    on_checkpoint(submit->request, effects);
+  }
+  return true;
+}
+
+void ReplicaRunner::encode_snapshots(StateWriter& out) const {
+  if (snapshots_.is_in_charge()) snapshots_.encode(out);
+}
 
 bool ReplicaRunner::step_transfer(const Input& input, Effects& effects) {
   if (transfer::is_for_source(input)) {
@@ -50,6 +90,12 @@ bool ReplicaRunner::hear_behind(const Output& output) {
 }
 
 void ReplicaRunner::follow_role(bool has_started, Effects& effects) {
+  if (!snapshots_.is_in_charge()) {
+    const auto* const state = dynamic_cast<const SessionObject*>(&replica_state());
+    if (state != nullptr && state->settings().version() >= cluster_version_current_runners)
+      snapshots_.take_over(machine(), writes_in_background_);
+  }
+  if (!is_drawing()) snapshots_.review(machine(), effects);
   if (!transfers_state()) return;
   const TransferMarks& marks = transfer_marks();
   if (marks.wanted > slots_covered()) {
@@ -64,6 +110,7 @@ void ReplicaRunner::follow_role(bool has_started, Effects& effects) {
 
 void ReplicaRunner::restore_role(Effects& effects) {
   transfer_marks().installed = slots_covered();
+  snapshots_.abandon();
   machine().write_snapshot(effects);
   announce_restored(effects);
 }
@@ -74,6 +121,7 @@ void ReplicaRunner::on_fetched(transfer::FetchedState& state, Effects& effects) 
       transfer_marks().installed = state.slot;
       // The role's log cannot reproduce this state, so it must be stored before the role hears
       // of it and discards its votes.
+      snapshots_.abandon();
       machine().write_snapshot(effects);
       effects.push_back(Note{&runner_notes::transfer_installed, {state.slot}});
       announce_restored(effects);

@@ -8,10 +8,12 @@
 #include "apps/assembly/runners/role_runner.h"
 #include "apps/assembly/runners/state_fetcher.h"
 #include "apps/assembly/runners/state_source.h"
+#include "apps/assembly/runners/stepped_snapshot.h"
+#include "plugins/kit/backend/leadership_transfer.h"
 
 namespace parley {
 
-class ReplicaRunner : public RoleRunner {
+class ReplicaRunner : public RoleRunner, public TransferringBackend {
  protected:
   /// What a replica must remember of a transfer across a restart. The subclass stores it in its
   /// component's snapshot.
@@ -29,6 +31,14 @@ class ReplicaRunner : public RoleRunner {
   /// `attestations`: how many other members must attest a state.
   ReplicaRunner(RoleSpec role, const BackendSpec& spec, std::size_t attestations);
 
+  /// Whether all members know the records and messages that came after release 0.3.0.
+  bool are_members_current() const;
+  /// Runs the role from its log.
+  void start_role(const Start& start, Effects& effects);
+  /// Returns false if the input is not about snapshots.
+  bool step_snapshots(const Input& input, Effects& effects);
+  void encode_snapshots(StateWriter& out) const;
+
   bool transfers_state() const { return behind_ && restored_; }
   /// Returns false if the input is not for state transfer.
   bool step_transfer(const Input& input, Effects& effects);
@@ -38,11 +48,14 @@ class ReplicaRunner : public RoleRunner {
   bool is_behind_own_state() const { return heard_behind_ && covers_behind_; }
   /// Stores the replica's state, and lets the role continue after it.
   void restore_role(Effects& effects);
-  /// Starts or stops fetching as the role needs it. To be called after the role has run.
+  /// Fetches states and writes snapshots as the role needs it. To be called after the role has run.
   void follow_role(bool has_started, Effects& effects);
   void keep_checkpoint(transfer::KeptState state) { source_.keep(std::move(state)); }
   void encode_transfer(StateWriter& out) const;
 
+  virtual const Object& replica_state() const = 0;
+  /// What precedes the object in the snapshot of the role's component.
+  virtual Bytes snapshot_head() const = 0;
   virtual TransferMarks& transfer_marks() = 0;
   /// The state covers the slots below this one.
   virtual std::uint64_t slots_covered() const = 0;
@@ -59,6 +72,8 @@ class ReplicaRunner : public RoleRunner {
   std::optional<PortId> restored_;
   transfer::StateSource source_;
   transfer::StateFetcher fetcher_;
+  SteppedSnapshot snapshots_{};
+  bool writes_in_background_ = false;
   std::uint32_t offers_left_ = 0;  ///< Of `restored`.
   bool heard_behind_ = false;      ///< In this step.
   bool covers_behind_ = false;     ///< The state covered its slot then.

@@ -46,7 +46,7 @@ class RoleRunner : public Machine, public ReplicaReporter, public CheckpointBack
   bool ask(PortId input, ByteView arguments, Effects& effects);
   /// The same for an input that takes one number. False if the role does not declare it.
   bool tell(std::optional<PortId> input, std::uint64_t number, Effects& effects);
-  /// Serves port_checkpoint. A role's snapshot is always written in one step.
+  /// Serves port_checkpoint in one step.
   void on_checkpoint(RequestId request, Effects& effects);
   /// Whether the role waits for a Drawn, and so can take no other input.
   bool is_drawing() const { return drawing_; }

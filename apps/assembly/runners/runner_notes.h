@@ -33,6 +33,9 @@ inline constexpr NoteDeclaration campaign{
 inline constexpr NoteDeclaration stalled{
     "object_role_stalled", "This leader lost its quorum, or its role stopped deciding slots.",
     "term slot"};
+inline constexpr NoteDeclaration read_round{
+    "object_role_read_round", "This leader asked the members whether its state is the latest.",
+    "reads"};
 inline constexpr NoteDeclaration queue_full{
     "object_role_queue_full", "A push was refused because too many bytes wait for a slot.",
     "slots"};
@@ -47,8 +50,8 @@ inline constexpr NoteDeclaration parts_dropped{
     "The parts of a statement exceeded their bound or failed their checksum.", "issuer"};
 
 inline constexpr const NoteDeclaration* crash_tolerant[] = {
-    &watch_started,       &campaign,      &stalled, &queue_full, &statement_split,
-    &statement_too_large, &parts_dropped,
+    &watch_started,       &campaign,      &stalled,    &queue_full, &statement_split,
+    &statement_too_large, &parts_dropped, &read_round,
 };
 
 inline constexpr NoteDeclaration view{"byzantine_view", "The role reported a new view.",

@@ -81,6 +81,16 @@ void DiskSupervisor::observe(Replica& replica, Duration now) {
     replica.appended_at_snapshot = log.appended_bytes;
     replica.snapshot_at = now;
   }
+  // A backend may take orders only from some version on.
+  const SessionObject* const state = replica.supervisor.engine().committed_state();
+  const std::uint32_t version = state == nullptr ? 0 : state->settings().version();
+  if (replica.control == Control::Checkpoints &&
+      std::exchange(replica.cluster_version, version) != version) {
+    replica.control = Control::Orders;
+    replica.status_as_of.reset();
+  }
+  const ObjectEntry& entry = *service_.tables().deployment.object(id);
+  const bool is_program = !entry.source_digest.empty() || !entry.program_digest.empty();
   const bool takes_orders = replica.control == Control::Orders && !replica.has_declined;
   const std::uint64_t appended = log.appended_bytes - replica.appended_at_snapshot;
   if (!takes_orders) {
@@ -91,7 +101,7 @@ void DiskSupervisor::observe(Replica& replica, Duration now) {
   }
   replica.schedule.observe({.stored = replica.status,
                             .state = state_bytes_of(replica.supervisor.engine()),
-                            .stores_only_state = takes_orders,
+                            .stores_only_state = takes_orders && !is_program,
                             .snapshots = log.snapshots,
                             .work = log.work,
                             .measured_bound = measured_bound(replica, log.appended_bytes, now)});

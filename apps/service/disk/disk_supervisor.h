@@ -68,6 +68,7 @@ class DiskSupervisor {
     std::uint64_t appended_at_snapshot = 0;
     Duration snapshot_at{};
     Duration asked_at{};
+    std::uint32_t cluster_version = 0;
     bool is_asking = false;
     bool has_declined = false;  ///< The last order got no status.
     bool is_held = false;

@@ -88,6 +88,14 @@ class Replicas {
     const std::optional<Outcome> pushed = caller.run(plain_method(view_of(method)));
     return is_ok(pushed) ? std::string{text_of(pushed->value)} : "failed";
   }
+  void raise_cluster_version() {
+    HandCaller caller{network, r0, [this](MachineNetwork&) { deliver(); }};
+    ASSERT_TRUE(is_ok(caller.run(
+        method_with_settings({cluster_version_supported}, plain_method(view_of("add"))))));
+    run_ticks(10);
+    ASSERT_EQ(call(r0, "get"), "2");
+    run_ticks(10);
+  }
   const ObjectRole& runner(PrincipalId member) const {
     return dynamic_cast<const ObjectRole&>(network.machine(member));
   }
@@ -213,6 +221,84 @@ TEST_P(ProgramBackendTest, AMemberServesAmongOlderOnesWithTheSamePositions) {
   EXPECT_EQ(mixed.call(r2, "add"), "2");
   mixed.run_ticks(10);
   EXPECT_EQ(mixed.status(r0).committed, mixed.status(r2).committed);
+}
+
+bool is_of_read_index(const Packet& packet) {
+  return packet.type == AppliedQuery::type || packet.type == AppliedReport::type;
+}
+
+TEST_P(ProgramBackendTest, AReadNeedsASlotOnlyWhileAMemberIsDownOrHasJustRestarted) {
+  replicas_.raise_cluster_version();
+  const auto needs_slot = [&] {
+    replicas_.loses = std::not_fn(is_of_read_index);
+    const RequestId read = replicas_.push(r0, "get");
+    replicas_.deliver();
+    const bool waits = !replicas_.outcome(read);
+    replicas_.loses = {};
+    replicas_.run_ticks(10);
+    return waits;
+  };
+  EXPECT_FALSE(needs_slot());
+  replicas_.network.crash(r2);
+  replicas_.network.restart(r2);
+  EXPECT_TRUE(needs_slot());
+  EXPECT_FALSE(needs_slot());
+  replicas_.network.crash(r2);
+  EXPECT_TRUE(needs_slot());
+  EXPECT_EQ(replicas_.call(r0, "get"), "2");
+  replicas_.network.restart(r2);
+  replicas_.run_ticks(10);
+  for (int i = 0; i < 2; ++i) needs_slot();
+  EXPECT_FALSE(needs_slot());
+}
+
+TEST_P(ProgramBackendTest, ADeposedLeaderAnswersNoReadFromItsOwnState) {
+  replicas_.raise_cluster_version();
+  replicas_.isolate(r0);
+  ASSERT_EQ(replicas_.call(r1, "add"), "3");
+  replicas_.loses = std::not_fn(is_of_read_index);
+  const RequestId read = replicas_.push(r0, "get");
+  replicas_.deliver();
+  EXPECT_FALSE(replicas_.outcome(read));
+}
+
+TEST_P(ProgramBackendTest, ALeaderFinishesItsCallsAndTransfersWithoutATimeout) {
+  replicas_.raise_cluster_version();
+  EXPECT_FALSE(replicas_.runner(r0).awaits_transfer({{r2}, true})) << "no majority would remain";
+  const RequestId write = replicas_.push(r0, "add");
+  const LeadershipTransfer transfer{{r2}};
+  replicas_.network.submit(r0, replicas_.network.new_request(), port_transfer_leadership,
+                           encode(transfer));
+  replicas_.deliver();
+  EXPECT_TRUE(is_ok(replicas_.outcome(write)));
+  EXPECT_TRUE(replicas_.status(r2).leads);
+  replicas_.run_ticks(2);
+  EXPECT_FALSE(replicas_.runner(r0).awaits_transfer(transfer));
+  EXPECT_EQ(replicas_.call(r2, "get"), "3");
+}
+
+TEST_P(ProgramBackendTest, WritesDuringASnapshotSurviveACrashAtEachOfItsSteps) {
+  replicas_.raise_cluster_version();
+  ASSERT_EQ(replicas_.call(r0, large_), "3");
+  MachineNetwork& network = replicas_.network;
+  int total = 3;
+  int steps = 0;
+  for (RequestId checkpoint; !network.replies().contains(checkpoint); ++steps) {
+    ASSERT_LT(steps, 20);
+    const PrincipalId leader = replicas_.leader().value();
+    checkpoint = network.new_request();
+    network.submit(r1, checkpoint, port_checkpoint, view_of("in parts"));
+    for (int step = 0; step < steps; ++step) {
+      replicas_.run_ticks(1);
+      ASSERT_EQ(replicas_.call(leader, "add"), std::to_string(++total));
+    }
+    network.crash(r1);
+    network.restart(r1);
+    replicas_.run_ticks(20);
+    const std::unique_ptr<Object> state = replicas_.runner(r1).committed_state()->clone();
+    EXPECT_EQ(text_of(state->apply(plain_method(view_of("get")))), std::to_string(total));
+  }
+  EXPECT_GT(steps, 3);
 }
 
 INSTANTIATE_TEST_SUITE_P(Programs, ProgramBackendTest,

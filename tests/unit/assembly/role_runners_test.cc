@@ -140,6 +140,28 @@ TEST(ByzantineRunnersTest, ACallThatIsOrderedTwiceIsExecutedOnce) {
   EXPECT_EQ(cluster.network.decided(PrincipalId{3}).size(), 2U);
 }
 
+TEST(ByzantineRunnersTest, OnlyALeadersNoticeShortensTimersAndOnlyOnceInItsView) {
+  constexpr std::uint8_t view = 7;
+  constexpr PrincipalId leader{3};
+  struct Follower final : ReplicaReporter {
+    ReplicaStatus replica_status() const override { return {.follows = PrincipalId{3}, .term = view}; }
+  } const follower;
+  PlannedViewChange change;
+  const auto timer_after = [&](const Input& input, std::uint64_t in_view) {
+    Effects effects{SetTimer{TimerId{1}, 1s, 1s}};
+    EXPECT_TRUE(change.step(input, follower, effects));
+    change.shorten_timers(in_view, effects);
+    return std::get<SetTimer>(effects.front()).max;
+  };
+  const Bytes record{view};
+  const Deliver notice{leader, PlannedViewChange::type_notice, record};
+  EXPECT_EQ(timer_after(Deliver{PrincipalId{2}, notice.type, record}, view), 1s);
+  EXPECT_EQ(timer_after(notice, view), 100ms);
+  EXPECT_EQ(timer_after(notice, view + 1), 1s);
+  EXPECT_EQ(timer_after(TimerFired{PlannedViewChange::timer}, view), 1s);
+  EXPECT_EQ(timer_after(notice, view), 1s);
+}
+
 TEST(ByzantineRunnersTest, MethodsThatArriveTogetherShareOneCall) {
   Cluster cluster;
   cluster.call("get");

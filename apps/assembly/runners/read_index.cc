@@ -1,0 +1,110 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/assembly/runners/read_index.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "apps/assembly/runners/runner_notes.h"
+
+namespace parley {
+
+bool AppliedReporter::step(const Input& input, std::uint64_t slots, Effects& effects) {
+  const auto* const deliver = std::get_if<Deliver>(&input);
+  if (pending_) {
+    start_ = std::get<Drawn>(input).value + 1;
+  } else if (deliver != nullptr && deliver->type == AppliedQuery::type) {
+    if (const auto query = decode<AppliedQuery>(deliver->record))
+      pending_.emplace(deliver->issuer, *query);
+  }
+  if (!pending_) return false;
+  if (start_ == 0) {
+    effects.push_back(Draw{std::uint64_t{1} << 62});
+    return true;
+  }
+  const AppliedReport report{pending_->second, start_, slots};
+  effects.push_back(Send{pending_->first, AppliedReport::type, parley::encode(report)});
+  pending_.reset();
+  return true;
+}
+
+bool ReadIndex::admit(Read read) {
+  has_refused_ = has_timed_out_;
+  if (!has_refused_) waiting_.push_back(std::move(read));
+  return !has_refused_;
+}
+
+void ReadIndex::ask(Effects& effects) {
+  if (!waiting_.empty() && in_round_.empty()) begin_round(effects);
+}
+
+void ReadIndex::begin_round(Effects& effects) {
+  PARLEY_ASSERT(in_round_.empty());
+  in_round_.swap(waiting_);
+  awaited_ = peers_;
+  has_aged_ = has_refused_ = false;
+  ++query_.round;
+  effects.push_back(Note{&runner_notes::read_round, {in_round_.size()}});
+  const SharedBytes record = parley::encode(query_);
+  peers_.for_each([&](PrincipalId to) { effects.push_back(Send{to, AppliedQuery::type, record}); });
+}
+
+void ReadIndex::on_report(PrincipalId from, const AppliedReport& report, std::uint64_t next_slot,
+                          Effects& effects) {
+  constexpr Duration minority_patience = 10ms;
+  if (report.query != query_ || !awaited_.contains(from)) return;
+  awaited_.erase(from);
+  const bool is_new_start = std::exchange(starts_[from], report.start) != report.start;
+  slots_needed_ = std::max({slots_needed_, report.slots, is_new_start ? next_slot + 1 : 0});
+  if (awaited_.empty()) {
+    has_timed_out_ = false;
+  } else if (has_majority()) {
+    effects.push_back(SetTimer{timer, minority_patience, minority_patience});
+  }
+}
+
+std::vector<ReadIndex::Read> ReadIndex::take_confirmed() {
+  return awaited_.empty() ? std::exchange(in_round_, {}) : std::vector<Read>{};
+}
+
+std::vector<ReadIndex::Read> ReadIndex::on_tick(Effects& effects) {
+  if (awaited_.empty()) {
+    if (has_timed_out_ && has_refused_) begin_round(effects);
+    return {};
+  }
+  return std::exchange(has_aged_, true) ? time_out() : std::vector<Read>{};
+}
+
+std::vector<ReadIndex::Read> ReadIndex::on_timer() {
+  return !awaited_.empty() && has_majority() ? time_out() : std::vector<Read>{};
+}
+
+std::vector<ReadIndex::Read> ReadIndex::time_out() {
+  awaited_.clear();
+  has_timed_out_ = true;
+  return take_all();
+}
+
+std::vector<ReadIndex::Read> ReadIndex::take_all() {
+  for (Read& read : std::exchange(waiting_, {})) in_round_.push_back(std::move(read));
+  return std::exchange(in_round_, {});
+}
+
+void ReadIndex::encode(StateWriter& out) const {
+  for (const std::uint64_t number : {query_.round, slots_needed_, starts_.size()})
+    out.varint(number);
+  for (const auto& [member, start] : starts_) {
+    out.principal(member);
+    out.varint(start);
+  }
+  out.principals(awaited_);
+  for (const std::vector<Read>* reads : {&in_round_, &waiting_}) {
+    out.varint(reads->size());
+    for (const Read& read : *reads) {
+      out.varint(read.request.value);
+      out.bytes(read.method);
+    }
+  }
+  for (const bool flag : {has_aged_, has_timed_out_, has_refused_}) out.flag(flag);
+}
+
+}  // namespace parley

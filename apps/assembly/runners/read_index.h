@@ -1,0 +1,109 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Linearizable reads without a slot, and so without a sync. After a read has arrived, the leader
+// asks the other members how many slots they have applied. No client can have seen a later slot, so
+// the leader answers if it has applied as many. It asks all members, because it knows nothing about
+// the program's quorums. While one is slow or down, reads take a slot.
+//
+// A restart may undo decisions that clients have seen. Each answer therefore names the member's
+// start, and counts only once a slot has been decided that the leader proposed after that start.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <vector>
+
+#include "core/api/effects.h"
+#include "core/api/input.h"
+#include "core/api/message.h"
+#include "core/api/state_writer.h"
+
+namespace parley {
+
+struct AppliedQuery {
+  static constexpr StatementType type{0xFE6B};
+
+  std::uint64_t term = 0;
+  std::uint64_t first_slot = 0;  ///< Of that term.
+  std::uint64_t round = 0;
+
+  friend bool operator==(const AppliedQuery&, const AppliedQuery&) = default;
+  static void fields(auto& query, auto&& field) {
+    for (auto* number : {&query.term, &query.first_slot, &query.round}) field(*number, as_number);
+  }
+};
+
+struct AppliedReport {
+  static constexpr StatementType type{0xFE6C};
+
+  AppliedQuery query{};
+  std::uint64_t start = 0;  ///< Random.
+  std::uint64_t slots = 0;
+
+  static void fields(auto& report, auto&& field) {
+    AppliedQuery::fields(report.query, field);
+    for (auto* number : {&report.start, &report.slots}) field(*number, as_number);
+  }
+};
+
+/// A member's side.
+class AppliedReporter {
+ public:
+  /// Returns false unless the input is a query, or the number that this has drawn for one.
+  bool step(const Input& input, std::uint64_t slots, Effects& effects);
+  void encode(StateWriter& out) const { out.varint(start_); }
+
+ private:
+  std::uint64_t start_ = 0;  ///< It is drawn at the first query.
+  std::optional<std::pair<PrincipalId, AppliedQuery>> pending_{};
+};
+
+/// The leader's side, for one term.
+class ReadIndex {
+ public:
+  /// It bounds the wait for the other members once a majority has answered.
+  static constexpr TimerId timer{0xFFFFFFF6};
+
+  struct Read {
+    RequestId request{};
+    SharedBytes method{};
+  };
+
+  ReadIndex(PrincipalSet peers, std::uint64_t term, std::uint64_t first_slot)
+      : peers_(std::move(peers)), query_{term, first_slot}, slots_needed_(first_slot + 1) {}
+
+  /// False: a member does not answer, so the read needs a slot.
+  bool admit(Read read);
+  bool is_idle() const { return waiting_.empty() && in_round_.empty(); }
+  /// Begins a round if reads wait for one, and none is in progress.
+  void ask(Effects& effects);
+  /// `next_slot`: one that the leader has not proposed yet.
+  void on_report(PrincipalId from, const AppliedReport& report, std::uint64_t next_slot,
+                 Effects& effects);
+  /// The reads whose round has ended. A state may answer them if it covers `slots_needed`.
+  std::vector<Read> take_confirmed();
+  std::uint64_t slots_needed() const { return slots_needed_; }
+  /// Both return the reads that have waited too long.
+  std::vector<Read> on_timer();
+  std::vector<Read> on_tick(Effects& effects);
+  std::vector<Read> take_all();
+  void encode(StateWriter& out) const;
+
+ private:
+  void begin_round(Effects& effects);
+  bool has_majority() const { return awaited_.size() <= peers_.size() / 2; }
+  std::vector<Read> time_out();
+
+  PrincipalSet peers_;
+  AppliedQuery query_;
+  std::uint64_t slots_needed_;
+  std::map<PrincipalId, std::uint64_t> starts_{};
+  PrincipalSet awaited_{};
+  std::vector<Read> in_round_{};
+  std::vector<Read> waiting_{};
+  bool has_aged_ = false;  ///< The round has seen a tick.
+  bool has_timed_out_ = false;
+  bool has_refused_ = false;  ///< Since the last round began.
+};
+
+}  // namespace parley
