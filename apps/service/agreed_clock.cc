@@ -118,13 +118,20 @@ std::vector<Duration> AgreedClock::wall_offsets(const ClockReading& now,
   return walls;
 }
 
-bool AgreedClock::majority_agrees(const std::vector<Duration>& walls,
-                                  std::size_t members_count) const {
-  const std::size_t needed =
-      majority(mutation_ == ClockMutation::MinorityAgrees ? walls.size() : members_count);
+/// Returns false unless so many clocks agree, which must be a majority.
+bool AgreedClock::adopt_median(const std::vector<Duration>& walls, std::size_t needed) {
+  if (mutation_ == ClockMutation::MinorityAgrees) needed = majority(walls.size());
+  source_ = std::min(source_, TimeSource::Holdover);
   for (std::size_t first = 0; first + needed <= walls.size(); ++first) {
     const Duration spread = walls[first + needed - 1] - walls[first];
-    if (spread <= skew_max_ || mutation_ == ClockMutation::IgnoresSkewMax) return true;
+    if (spread > skew_max_ && mutation_ != ClockMutation::IgnoresSkewMax) continue;
+    // Both medians lie among the clocks that agree. The nearer one makes the smaller step.
+    const Duration lower = walls[(walls.size() - 1) / 2];
+    const Duration upper = walls[walls.size() / 2];
+    offset_ =
+        source_ == TimeSource::Holdover && offset_ > lower + (upper - lower) / 2 ? upper : lower;
+    source_ = TimeSource::Agreed;
+    return true;
   }
   return false;
 }
@@ -165,22 +172,30 @@ void AgreedClock::start_provisionally(const ClockReading& now, const PrincipalSe
 void AgreedClock::update(const ClockReading& now, const PrincipalSet& members, Duration logged) {
   logged = std::min(logged, wall_reading_max);
   const std::vector<Duration> walls = wall_offsets(now, members);
-  source_ = std::min(source_, TimeSource::Holdover);
-  if (majority_agrees(walls, members.size())) {
-    // Both medians lie among the clocks that agree. The nearer one makes the smaller step.
-    const Duration lower = walls[(walls.size() - 1) / 2];
-    const Duration upper = walls[walls.size() / 2];
-    offset_ =
-        source_ == TimeSource::Holdover && offset_ > lower + (upper - lower) / 2 ? upper : lower;
-    source_ = TimeSource::Agreed;
-  } else if (mutation_ == ClockMutation::FallsBackToOwnClock && source_ == TimeSource::Holdover) {
+  const bool is_agreed = adopt_median(walls, majority(members.size()));
+  if (mutation_ == ClockMutation::FallsBackToOwnClock && source_ == TimeSource::Holdover) {
     offset_ = wall_offset_of(now);
-  } else {
+  } else if (!is_agreed) {
     follow_peers(now.monotonic);
     if (source_ == TimeSource::Unknown) start_provisionally(now, members, walls.size(), logged);
     if (source_ == TimeSource::Provisional) offset_ = std::max(offset_, logged - now.monotonic);
   }
   skew_ = source_ == TimeSource::Unknown ? Duration{} : wall_offset_of(now) - offset_;
+}
+
+void AgreedClock::update_gateway(const ClockReading& now, const PrincipalSet& replicas,
+                                 const PrincipalSet& heard) {
+  const std::size_t needed =
+      std::max(majority(replicas.size()), 2 * faulty_max(replicas.size()) + 1);
+  adopt_median(wall_offsets(now, replicas), needed);
+  if (!majority_heard_at_ && (heard & replicas).size() >= needed)
+    majority_heard_at_ = now.monotonic;
+  if (source_ == TimeSource::Unknown && majority_heard_at_ &&
+      now.monotonic - *majority_heard_at_ >= start_wait)
+    source_ = TimeSource::Provisional;
+  if (source_ <= TimeSource::Provisional || mutation_ == ClockMutation::FallsBackToOwnClock)
+    offset_ = wall_offset_of(now);
+  skew_ = wall_offset_of(now) - offset_;
 }
 
 }  // namespace parley

@@ -77,6 +77,11 @@ class AgreedClock {
   void receive(PrincipalId peer, const ClockReport& report, Duration monotonic);
   /// Chooses the offset. `logged`: the time in this node's replica, 0 if there is none.
   void update(const ClockReading& now, const PrincipalSet& members, Duration logged);
+  /// The same for the gateway of Byzantine replicas, which believes only 2f + 1 of them together.
+  /// Until they first agree, its own wall clock gives a provisional time. `heard`: the replicas
+  /// that run, also with a release that reports no clock.
+  void update_gateway(const ClockReading& now, const PrincipalSet& replicas,
+                      const PrincipalSet& heard);
   ClockReport report_for(PrincipalId peer, const ClockReading& now) const;
   /// Whether this node or a peer waits for its first time, so that reports should be sent often.
   bool is_starting(Duration monotonic) const;
@@ -105,7 +110,7 @@ class AgreedClock {
 
   std::optional<Lead> lead_of(const Peer& peer, Duration monotonic) const;
   std::vector<Duration> wall_offsets(const ClockReading& now, const PrincipalSet& members) const;
-  bool majority_agrees(const std::vector<Duration>& walls, std::size_t members_count) const;
+  bool adopt_median(const std::vector<Duration>& walls, std::size_t needed);
   void follow_peers(Duration monotonic);
   void start_provisionally(const ClockReading& now, const PrincipalSet& members,
                            std::size_t measured, Duration logged);

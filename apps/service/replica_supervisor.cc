@@ -88,6 +88,8 @@ void ReplicaSupervisor::start(std::uint64_t derived_quota) {
   if (census_ == nullptr && is_byzantine()) {
     const PrincipalSet& replicas = route_.membership->members;
     census_ = std::make_unique<VersionCensus>(parts_.self, replicas, route_.hosts - replicas);
+    // Replicas check the time of every call, whatever the object is.
+    if (!clock_) clock_.emplace(parts_.self, parts_.driver.draw_number() | 1, resp.clock_skew_max);
   }
   on_timer();
 }
@@ -128,14 +130,15 @@ bool ReplicaSupervisor::takes_commands() const {
   if (clock_ && clock_->source() == TimeSource::Unknown) return false;
   const std::optional<SettingsChange>& settings = engine().settings();
   if (!settings) return false;
-  // Other hosts receive the members' offers together with the time. A gateway uses its own clock,
-  // so it has to wait for the offers: the log may have no quota yet.
+  // Other hosts receive the members' offers together with the time. A gateway may have to wait
+  // for more of them: the log may have no quota yet.
   return settings->quota.kind != QuotaProposal::Kind::None || !has_quota() || !is_byzantine();
 }
 
 std::uint64_t ReplicaSupervisor::current_stamp() const {
   const std::uint64_t stamp = whole_milliseconds(clock_->time_at(parts_.driver.now()));
-  const bool is_provisional = clock_->source() == TimeSource::Provisional && managed_ != nullptr;
+  const bool is_provisional =
+      clock_->source() == TimeSource::Provisional && managed_ != nullptr && !is_byzantine();
   return is_provisional ? stamp | stamp_provisional_bit : stamp;
 }
 
@@ -183,11 +186,16 @@ void ReplicaSupervisor::exchange_reports() {
 }
 
 void ReplicaSupervisor::supervise_byzantine(const ClockReading& now, const Membership& membership) {
-  if (clock_) clock_->update(now, {parts_.self}, {});
+  PrincipalSet heard;
+  for (const auto& [peer, bytes] : engine().host_reports()) heard.insert(peer);
+  engine().takes_calls() ? clock_->update_gateway(now, membership.members, heard)
+                         : clock_->update(now, {parts_.self}, {});
+  // A gateway also numbers its calls by the time.
+  if (clock_->source() == TimeSource::Unknown) return;
   if (now.monotonic >= next_clock_at_) {
     next_clock_at_ = now.monotonic + host_clock_interval;
     const bool is_mutant = parts_.options.mutation == ServiceMutation::TrustsOneReplica;
-    Bytes value = encode_host_clock(whole_milliseconds(now.wall), parts_.options.probes_replicas);
+    Bytes value = encode_host_clock(current_stamp(), parts_.options.probes_replicas);
     value.push_back(static_cast<std::uint8_t>(is_mutant ? GatewayRules::TrustsOneReplica
                                                         : GatewayRules::FollowsProgress));
     tell_engine(port_host_clock, value);
@@ -207,7 +215,8 @@ void ReplicaSupervisor::supervise_byzantine(const ClockReading& now, const Membe
 // Where hosts agree on the time, a report is a ClockReport and a QuotaOffer. Since cluster version
 // 4, the version that the host has seen and whether it is a founder follow. Under a Byzantine
 // backend a report has only the offer. The reports of the StateComparison, the SpaceGate and the
-// VersionCensus come last, if there are any. What a later release appends is ignored.
+// VersionCensus follow, if there are any, and then the ClockReport of a Byzantine backend. What a
+// later release appends is ignored.
 void ReplicaSupervisor::receive_reports(const ClockReading& now) {
   for (const auto& [peer, bytes] : engine().host_reports()) {
     Reader in{bytes};
@@ -221,7 +230,12 @@ void ReplicaSupervisor::receive_reports(const ClockReading& now) {
     if (comparison_ != nullptr) comparison_->receive(peer, compared);
     const ByteView space = in.bytes();
     if (space_ != nullptr) space_->receive(peer, space, now.monotonic);
-    if (census_ != nullptr) census_->receive(peer, in.bytes(), now.monotonic);
+    if (census_ == nullptr) continue;
+    census_->receive(peer, in.bytes(), now.monotonic);
+    const ClockReport clock = read_clock_report(in);
+    // Replicas exchange their clocks only with gateways.
+    if (in.ok() && route_.membership->members.contains(peer) == engine().takes_calls())
+      clock_->receive(peer, clock, now.monotonic);
   }
 }
 
@@ -247,14 +261,16 @@ void ReplicaSupervisor::receive_clock_report(const ClockReading& now, PrincipalI
 /// The hosts that are due a report of the clock or the quota.
 PrincipalSet ReplicaSupervisor::periodic_recipients(const ClockReading& now,
                                                     const PrincipalSet& members) {
-  if (is_byzantine() ? engine().takes_calls() : !clock_) return {};
+  if (!clock_) return {};
+  const bool is_gateway = is_byzantine() && engine().takes_calls();
   // A gateway's commands wait for the version, and so for these reports.
-  const bool is_starting =
-      is_byzantine() ? parts_.options.proposes_settings && reported_version_ < version_to_offer()
-                     : clock_->is_starting(now.monotonic);
+  const bool is_starting = is_gateway ? clock_->source() == TimeSource::Unknown
+                                      : clock_->is_starting(now.monotonic) ||
+                                            (is_byzantine() && parts_.options.proposes_settings &&
+                                             reported_version_ < version_to_offer());
   if (now.monotonic < next_reports_at_ && !is_starting) return {};
   next_reports_at_ = now.monotonic + AgreedClock::report_interval;
-  if (is_byzantine()) return route_.hosts - members;
+  if (is_byzantine()) return is_gateway ? members : route_.hosts - members;
   // Hosts that are no members need only the members, which they may know by their reports alone.
   PrincipalSet peers = members.contains(parts_.self) ? route_.hosts : members;
   for (const auto& [peer, bytes] : engine().host_reports()) peers.insert(peer);
@@ -295,6 +311,7 @@ void ReplicaSupervisor::send_reports(const ClockReading& now, const PrincipalSet
       out.bytes(census_->report(
           {version_to_offer(), engine().cluster_version(), !engine().started_with_data()},
           now.monotonic));
+      write_clock_report(out, clock_->report_for(peer, now));
     }
     append_host_report(reports, peer, report);
   });

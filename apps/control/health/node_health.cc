@@ -296,7 +296,7 @@ std::string NodeHealth::missing_evidence(const InstanceHealth::View& view) const
     return view.membership->members.contains(self_)
                ? "this replica has executed no recent call of a client"
                : "too few replicas have answered this node's recent calls; they answer none "
-                 "while its wall clock is too far ahead of theirs";
+                 "if their wall clocks disagree and are too far behind its time";
   }
   if (!view.replica) return "a majority is needed";
   if (view.replica->leads) return "too few confirm this node's writes";

@@ -31,7 +31,9 @@ std::string machine_of(const std::string& address) {
 }
 
 bool agrees_on_time(const ReplicaSupervisor& supervisor) {
-  return supervisor.clock() != nullptr && !supervisor.is_byzantine();
+  if (supervisor.clock() == nullptr) return false;
+  return !supervisor.is_byzantine() || (supervisor.engine().takes_calls() &&
+                                        supervisor.clock()->source() >= TimeSource::Holdover);
 }
 
 class ServiceLoopTimer final : public ServiceDriver::Timer {

@@ -204,11 +204,11 @@ void SimulatedHosts::on_alarm(const Alarm& alarm) {
 /// the same throughout a run.
 bool SimulatedHosts::jump(PrincipalId node, Prng& prng) {
   const PrincipalSet wrong = ever_wrong_ | PrincipalSet{node};
-  const auto is_replica = [&](const ObjectEntry& object) {
-    return object.is_byzantine() && object.membership.members.contains(node);
+  const auto is_host = [&](const ObjectEntry& object) {
+    return object.is_byzantine() && object.hosts().contains(node);
   };
-  // The replicas of a Byzantine backend exchange no reports, so any of them may be wrong.
-  if (timed_ == nullptr ? std::ranges::none_of(tables_.deployment.objects, is_replica)
+  // A Byzantine backend must stay safe however many of its nodes are wrong.
+  if (timed_ == nullptr ? std::ranges::none_of(tables_.deployment.objects, is_host)
                         : 2 * wrong.size() >= timed_->membership->members.size()) {
     return false;
   }
@@ -240,12 +240,15 @@ void SimulatedHosts::check_comparison(const Tables& tables, const ReplicaSupervi
 }
 
 void SimulatedHosts::check_time(const Host& host, const ReplicaSupervisor& supervisor) {
-  if (timed_ == nullptr || supervisor.route().id != timed_->id || supervisor.clock() == nullptr ||
-      violation_)
+  if (supervisor.clock() == nullptr || violation_) return;
+  const InstanceId object = supervisor.route().id;
+  const PrincipalSet members = host.membership(object)->members;
+  if (timed_ == nullptr ? !supervisor.is_byzantine() || members.contains(host.node())
+                        : object != timed_->id)
     return;
-  const PrincipalSet members = host.membership(timed_->id)->members;
   has_wrong_majority_ = has_wrong_majority_ || 2 * (members & ever_wrong_).size() > members.size();
-  if (supervisor.clock()->source() == TimeSource::Provisional) had_provisional_time_ = true;
+  if (supervisor.clock()->source() == TimeSource::Provisional && timed_ != nullptr)
+    had_provisional_time_ = true;
   if (has_wrong_majority_ || supervisor.clock()->source() < TimeSource::Holdover) return;
   ++times_checked_;
   const Duration time = supervisor.clock()->time_at(host.now());

@@ -251,10 +251,14 @@ TEST(ByzantineStoreTest, NeitherAPrimaryNorAGatewayWithAClockInTheFutureExpiresK
 
   cluster.kill_hard("g1");
   cluster.start("g1", "kv.toml", in_the_future);
+  EXPECT_EQ(cluster.answer("GET key"), "kept\n");
+
+  // Too few replicas agree on the time now, so the gateway has only its own.
+  for (const char* node : {"r4", "g1"}) cluster.kill_hard(node);
+  cluster.start("g1", "kv.toml", in_the_future);
   ASSERT_TRUE(eventually([&] { return cluster.metric("g1", "parley_byzantine_abandoned_total"); }));
   EXPECT_FALSE(cluster.is_ready_now("g1"));
-  cluster.kill_hard("g1");
-  cluster.start("g1");
+  cluster.start("r4");
   EXPECT_EQ(cluster.answer("GET key"), "kept\n");
 }
 

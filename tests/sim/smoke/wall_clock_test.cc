@@ -7,8 +7,10 @@ namespace parley::wall_clock_test {
 namespace {
 
 /// The invariant that the first failing seed breaks; empty if none does.
-std::string first_violation(ClockMutation mutation) {
-  const SimulatedDeployment lab{"kv_multi_paxos_3.toml", {}, {.clock_mutation = mutation}};
+std::string first_violation(ClockMutation mutation,
+                            const char* deployment = "kv_multi_paxos_3.toml",
+                            std::uint64_t seeds = 60) {
+  const SimulatedDeployment lab{deployment, {}, {.clock_mutation = mutation}};
   Plan plan = default_plan();
   plan.swarm = false;
   plan.hurt_ticks = 6'000;
@@ -16,7 +18,7 @@ std::string first_violation(ClockMutation mutation) {
       {.fault = FaultClass::WallClockJump, .lasts_ticks = {500, 5'000}},
       {.fault = FaultClass::CrashRestart, .every_ticks = 3'000},
       {.fault = FaultClass::Partition, .every_ticks = 2'000, .lasts_ticks = {500, 5'000}}};
-  for (std::uint64_t seed = 1; seed <= 60; ++seed) {
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
     const RunReport run = lab.simulator->run(plan, seed);
     if (run.violation) return run.violation->invariant;
   }
@@ -29,6 +31,12 @@ TEST(WallClockSimulationTest, AMinorityOfWrongClocksMovesNoNodesTime) {
 
 TEST(WallClockSimulationTest, AClockThatBelievesAMinorityIsCaught) {
   EXPECT_EQ(first_violation(ClockMutation::MinorityAgrees), "agreed_time");
+}
+
+TEST(WallClockSimulationTest, AGatewayKeepsTheTimeOfItsReplicas) {
+  EXPECT_EQ(first_violation(ClockMutation::None, "apply/pbft.toml", 4), "");
+  EXPECT_EQ(first_violation(ClockMutation::FallsBackToOwnClock, "apply/pbft.toml", 4),
+            "agreed_time");
 }
 
 }  // namespace
