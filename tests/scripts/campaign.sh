@@ -235,6 +235,7 @@ campaign_byzantine() {
   local seeds=${PARLEY_SIMULATE_SEEDS:-10000} report=build/byzantine.json backend plan status=0
   say "searching for the seeded mistakes"
   python3 -B tests/sim/byzantine/mistakes.py build/bin/parley --search || status=1
+  python3 -B tests/sim/byzantine/rule_mutants.py build/bin/parley || status=1
   for backend in pbft hotstuff; do
     plan=tests/sim/byzantine/${backend}_plan.toml
     say "$seeds seeds of $backend with one Byzantine replica"

@@ -196,6 +196,38 @@ TypedRecord RecordForger::vary(TypedRecord record) {
   return record;
 }
 
+std::optional<TypedRecord> RecordForger::reassemble(TypedRecord record, PrincipalId signer) {
+  const std::vector<mommie::Slot>& slots = target_.program.records[record.type.value].fields;
+  std::vector<std::size_t> collections;
+  for (std::size_t i = 0; i < slots.size(); ++i) {
+    const Type& type = slots[i].type;
+    if ((type.kind == TypeKind::Set || type.kind == TypeKind::Seq) &&
+        type.arguments[0].proof != mommie::nowhere)
+      collections.push_back(i);
+  }
+  if (collections.empty()) return std::nullopt;
+  const std::size_t field = collections[prng_.below(collections.size())];
+  const Type& proof = slots[field].type.arguments[0];
+  const StatementType inner{static_cast<std::uint16_t>(proof.index)};
+  const Value::List original = record.value.list()[field].list();
+  const std::size_t count = original.empty() || prng_.below(4) == 0
+                                ? 1 + prng_.below(target_.hosts.size())
+                                : original.size();
+  Value chosen{Value::List{}};
+  for (std::size_t tries = 0; tries < 4 * count && chosen.list().size() < count; ++tries) {
+    Value member = original.empty() || prng_.below(4) == 0 ? any(place_of(proof))
+                                                           : original[prng_.below(original.size())];
+    const std::uint64_t changes = prng_.below(3);
+    if (changes == 2) member = other_record(proof, std::move(member));
+    if (changes > 0) member = claimed_by({inner, std::move(member)}, signer).value;
+    Value::List members = chosen.list();
+    members.push_back(std::move(member));
+    chosen = canonical(slots[field].type, std::move(members));
+  }
+  record.value.own_list()[field] = std::move(chosen);
+  return record;
+}
+
 TypedRecord RecordForger::renamed(TypedRecord record, PrincipalId from, PrincipalId to) const {
   const std::vector<mommie::Slot>& slots = target_.program.records[record.type.value].fields;
   for (std::size_t i = 0; i < slots.size(); ++i) {

@@ -45,6 +45,9 @@ class RecordForger {
   TypedRecord recombine(StatementType type);
   /// The record with a seen or a nearby value in one of its fields. It is part of no story.
   TypedRecord vary(TypedRecord record);
+  /// The record with other statements in one of its collections of proofs: any that were seen, and
+  /// any number that `signer` makes up. Nullopt if it has no such collection.
+  std::optional<TypedRecord> reassemble(TypedRecord record, PrincipalId signer);
   /// The record with `to` in each of its own fields that names `from`.
   TypedRecord renamed(TypedRecord record, PrincipalId from, PrincipalId to) const;
   /// The record with `issuer` in the first of its own fields that names a principal.

@@ -63,6 +63,13 @@ std::optional<Statement> Forger::sign(TypedRecord record, PrincipalId issuer) co
                    all,    all,          std::move(certificates)};
 }
 
+/// Nullopt for half of the records with a collection of proofs, and for all others.
+std::optional<Statement> Forger::reassemble(const TypedRecord& record, PrincipalId issuer) {
+  std::optional<TypedRecord> other = records_.reassemble(record, issuer);
+  if (!other || context_.prng.below(2) == 0) return std::nullopt;
+  return sign(*std::move(other), issuer);
+}
+
 std::optional<Statement> Forger::second(const Statement& original, PrincipalId issuer) const {
   if (!is_known(original)) return std::nullopt;
   Statement copy = original;
@@ -82,7 +89,8 @@ std::optional<Statement> Forger::vary(const Statement& original) {
     victim.emplace(execution_.node(victims[context_.prng.below(victims.size())]));
   }
   for (int i = 0; i < candidates_max; ++i) {
-    std::optional<Statement> lie = sign(records_.vary(original.record), original.issuer);
+    std::optional<Statement> lie = reassemble(original.record, original.issuer);
+    if (!lie) lie = sign(records_.vary(original.record), original.issuer);
     if (!lie || lie->has_record_of(original)) continue;
     lie->verifiers = original.verifiers;
     if (!victim || execution_.provokes(*lie, *victim) || i + 1 == candidates_max) return lie;
@@ -108,7 +116,8 @@ std::optional<Statement> Forger::invent(PrincipalId issuer, NodeId victim) {
       for (std::uint64_t changes = prng.below(3); changes > 0; --changes)
         record = records_.vary(std::move(record));
       if (prng.below(8) != 0) record = records_.claimed_by(std::move(record), issuer);
-      std::optional<Statement> lie = sign(std::move(record), issuer);
+      std::optional<Statement> lie = reassemble(record, issuer);
+      if (!lie) lie = sign(std::move(record), issuer);
       if (!lie) continue;
       if (execution_.provokes(*lie, copy)) return lie;
       if (context_.forms_quorums[type.value]) vote = std::move(lie);

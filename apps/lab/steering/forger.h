@@ -28,6 +28,7 @@ class Forger {
  private:
   bool is_known(const Statement& statement) const;
   void catch_up();
+  std::optional<Statement> reassemble(const TypedRecord& record, PrincipalId issuer);
   /// nullopt: a proof in the record lacks signatures.
   std::optional<Statement> sign(TypedRecord record, PrincipalId issuer) const;
 

@@ -29,20 +29,23 @@ class Mistake(NamedTuple):
     seed: int
     text: str
     replacement: str
+    places: int = 1
 
 
 MISTAKES = [
-    Mistake("pbft", "the oldest certificate", 6, "MAX({k.view", "MIN({k.view"),
+    Mistake("pbft", "the oldest certificate", 7, "MAX({k.view", "MIN({k.view"),
     Mistake("pbft", "view changes of older views", 1, "c.view == n.view", "c.view <= n.view"),
     Mistake("pbft", "an unchecked fetched batch", 1,
             "WHERE MISSING(c.batch)", "WHERE applied IN KEYS(decided) AND NOT HELD"),
     Mistake("pbft", "volatile certificates", 1,
             "VAR Map<Nat, Prepared>", "VOLATILE VAR Map<Nat, Prepared>"),
-    Mistake("hotstuff", "no lock", 4, "VIEW(p.justify) >= locked", "TRUE"),
+    Mistake("pbft", "several view changes of one replica", 5,
+            " AND CARD({c.from : c IN n.changes}) == Q", ""),
+    Mistake("hotstuff", "no lock", 5, "VIEW(p.justify) >= locked", "TRUE"),
     Mistake("hotstuff", "a commit without consecutive views", 6,
             "chain[i + 2].view == chain[i].view + 2", "TRUE"),
     Mistake("hotstuff", "a volatile lock", 2, "VAR Nat locked", "VOLATILE VAR Nat locked"),
-    Mistake("hotstuff", "a volatile vote", 3, "VAR Nat voted", "VOLATILE VAR Nat voted"),
+    Mistake("hotstuff", "a volatile vote", 5, "VAR Nat voted", "VOLATILE VAR Nat voted"),
     Mistake("tendermint", "no lock", 3, "lockedRound <= since OR locked == SOME(v)", "TRUE"),
 ]
 
@@ -52,8 +55,8 @@ def deploy(mistake: Mistake, folder: Path) -> Path:
     name = mistake.program
     home = EXAMPLES / name if (EXAMPLES / name).is_dir() else HERE
     source = (home / f"{name}.mommie").read_text()
-    if source.count(mistake.text) != 1:
-        sys.exit(f"{name}.mommie: expected '{mistake.text}' once; update the table of mistakes")
+    if source.count(mistake.text) != mistake.places:
+        sys.exit(f"{name}.mommie: '{mistake.text}' has changed; update the table of mistakes")
     (folder / f"{name}.mommie").write_text(source.replace(mistake.text, mistake.replacement))
     deployment = folder / f"{name}.toml"
     text = (HERE / deployment.name).read_text()
