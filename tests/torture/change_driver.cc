@@ -20,11 +20,15 @@ std::string info_of(const std::string& address) {
   return client.commands({{"INFO", "clients"}}, std::chrono::seconds{10}).text;
 }
 
+std::size_t nodes_with_ports(const Options& options) {
+  return is_byzantine_backend(options.backend) ? 2 : options.nodes;
+}
+
 }  // namespace
 
 /// The other backends cannot hand an object over.
 bool ChangeDriver::is_handover() const {
-  return change_ % 2 == 1 && options_.has_collections();
+  return change_ % 2 == 1 && (options_.has_collections() || is_byzantine_backend(options_.backend));
 }
 
 /// A handover keeps the setting of the change before it.
@@ -33,7 +37,7 @@ std::uint64_t ChangeDriver::clients_max() const {
 }
 
 void ChangeDriver::start_command() {
-  const std::size_t node = prng_.below(cluster_.size());
+  const std::size_t node = prng_.below(nodes_with_ports(options_));
   const std::filesystem::path file = cluster_.host_of(node) / "next.toml";
   const Status written = cluster_.write_deployment(
       file, options_.backend, fmt::format("clients_max = {}\n", clients_max()));
@@ -91,7 +95,7 @@ bool ChangeDriver::complete_change(const std::atomic<bool>& stopping) {
 
 void ChangeDriver::finish(const std::atomic<bool>& stopping) {
   // A change needs every node, and a backend without repair may have lost one.
-  if (cluster_.addresses().size() < cluster_.size()) return;
+  if (cluster_.addresses().size() < nodes_with_ports(options_)) return;
   for (; complete_change(stopping); ++change_) {
     if (change_ > 0) return check_setting(clients_max());
   }

@@ -34,7 +34,7 @@ constexpr const char* small_disk_options = "size=32m";
 
 /// Small logs, so that snapshots, transfers and new files are part of every minute.
 std::string backend_text(const std::string& name) {
-  const bool has_snapshots = name != "single_paxos";
+  const bool has_snapshots = name != "single_paxos" && name != "proved_paxos";
   return has_snapshots ? fmt::format("{{ use = \"{}\", snapshot_after = \"64KiB\" }}", name)
                        : fmt::format("\"{}\"", name);
 }
@@ -85,7 +85,8 @@ Cluster::Cluster(const Options& options, fs::path folder, Network& network)
     node.name = "r" + std::to_string(i + 1);
     node.address = network.new_address(i);
     node.metrics = network.new_address(i);
-    if (options.tour.empty() || i < 2) node.resp = network.new_address(i);
+    if ((options.tour.empty() && !is_byzantine_backend(options.backend)) || i < 2)
+      node.resp = network.new_address(i);
     nodes_.push_back(std::move(node));
   }
   if (options.has(FaultClass::ClockJump)) has_clocks_ = !faketime_library().empty();
@@ -133,11 +134,11 @@ std::string Cluster::placement_text(const std::string& backend) const {
       list += (list.empty() ? "\"" : ", \"") + nodes_[i].name + "\"";
     return "[" + list + "]\n";
   };
-  if (options_.tour.empty()) {
+  const bool is_byzantine = is_byzantine_backend(backend);
+  if (options_.tour.empty() && !is_byzantine) {
     return fmt::format("members = {}backend = {}\nstore = {}\n[check]\ncompare_every = \"2s\"\n",
                        names(0, size()), backend_text(backend), store_text(options_.store));
   }
-  const bool is_byzantine = backend == "pbft" || backend == "hotstuff";
   return fmt::format(
       "members = {}backend = \"{}\"\nstore = \"{}\"\n"
       "[[non_repudiation]]\nfrom = \"*\"\nto = \"*\"\nmechanism = \"ed25519\"\n",

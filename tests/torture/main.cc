@@ -205,7 +205,8 @@ Campaign hurt(const Options& options, Cluster& cluster, Network& network, Histor
   Campaign campaign = finish(options, cluster, histories, ledger);
   campaign.hurt = !nemesis.records().empty();
   if (!options.has_collections()) {
-    fmt::print("only strings were used, because {} has no collections\n", options.backend);
+    fmt::print("only strings were used, because {} lacks collections or scripts\n",
+               options.backend);
   }
   print_faults(nemesis);
   return campaign;

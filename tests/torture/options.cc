@@ -116,7 +116,7 @@ bool Options::has(FaultClass one) const {
 
 bool Options::has_collections() const {
   return backend == "multi_paxos" || backend == "chain" || backend == "primary_backup" ||
-         backend == "vertical_paxos";
+         backend == "vertical_paxos" || backend == "proved_paxos";
 }
 
 bool Options::needs_network() const {
@@ -167,10 +167,8 @@ Result<Options> parse_options(const std::vector<std::string>& arguments,
     if (i + 1 == arguments.size()) return wrong(option, "a value", "none");
     if (Status read = read_option(option, arguments[++i], options); !read) return read.error();
   }
-  if (!options.tour.empty()) {
-    options.nodes = 6;
-    options.faults.clear();
-  }
+  if (!options.tour.empty() || is_byzantine_backend(options.backend)) options.nodes = 6;
+  if (!options.tour.empty()) options.faults.clear();
   return options;
 }
 

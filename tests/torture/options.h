@@ -34,6 +34,11 @@ inline constexpr std::size_t fault_classes_count = 15;
 
 std::string name_of(FaultClass one);
 
+/// Such a backend has two gateways, which are the first nodes, and four replicas.
+inline bool is_byzantine_backend(const std::string& name) {
+  return name == "pbft" || name == "hotstuff";
+}
+
 struct Options {
   std::uint64_t seconds = 60;
   std::uint64_t rounds = 0;  ///< So many faults, however long they take; 0: for `seconds`.
