@@ -174,14 +174,14 @@ std::optional<PrincipalId> LeaderWatch::leader() const {
 }
 
 std::optional<PrincipalId> LeaderWatch::best_follower(const PrincipalSet& among,
-                                                      std::uint64_t slots_min) const {
+                                                      std::uint64_t committed_min) const {
   std::optional<PrincipalId> best;
   for (const auto& [id, peer] : peers_) {
     if (!term_ || !among.contains(id) || !peer.is_heard() ||
-        peer.beat.echoed_term != term_->number || peer.beat.slots < slots_min)
+        peer.beat.echoed_term != term_->number || peer.beat.committed < committed_min)
       continue;
     best = id;
-    slots_min = peer.beat.slots + 1;
+    committed_min = peer.beat.committed + 1;
   }
   return best;
 }

@@ -88,9 +88,10 @@ class LeaderWatch {
   bool is_majority(const PrincipalSet& nodes) const {
     return (nodes & members_).size() > members_.size() / 2;
   }
-  /// If this member leads: its follower among these with the most slots, if that has `slots_min`.
+  /// If this member leads: its follower among these with the most methods, if that has
+  /// `committed_min`.
   std::optional<PrincipalId> best_follower(const PrincipalSet& among,
-                                           std::uint64_t slots_min) const;
+                                           std::uint64_t committed_min) const;
   PrincipalSet peers() const { return members_ - PrincipalSet{self_}; }
   /// Whether this member leads, but has lost its quorum or decides nothing.
   bool is_stalled() const;

@@ -187,7 +187,7 @@ void ObjectRole::on_deliver(const Deliver& deliver, Effects& effects) {
 void ObjectRole::on_watch_timer(Effects& effects) {
   if (can_tag_slots()) watch_->assume_all_upgraded();
   if (are_members_current()) {
-    election_.on_tick(replica_->slots, *watch_);
+    election_.on_tick(replica_->commit(), *watch_);
     if (leader_) read_after_next_slot(leader_->reads.on_tick(effects), effects);
   }
   const LeaderWatch::Action action = watch_->on_tick(log_state(), effects);

@@ -44,8 +44,8 @@ class PlannedElection {
     successor_.reset();
     has_failed_ = false;
   }
-  void on_tick(std::uint64_t slots, const LeaderWatch& watch) {
-    recent_slots_ = {slots, recent_slots_[0], recent_slots_[1]};
+  void on_tick(std::uint64_t committed, const LeaderWatch& watch) {
+    recent_commits_ = {committed, recent_commits_[0], recent_commits_[1]};
     has_asked_ = false;
     if (!successor_) return;
     has_failed_ = --ticks_left_ == 0;
@@ -53,7 +53,7 @@ class PlannedElection {
   }
   void encode(StateWriter& out) const {
     out.principals(successor_ ? PrincipalSet{*successor_} : PrincipalSet{});
-    for (const std::uint64_t slots : recent_slots_) out.varint(slots);
+    for (const std::uint64_t committed : recent_commits_) out.varint(committed);
     for (const std::uint64_t number : {ticks_left_, answered_term_}) out.varint(number);
     for (const bool flag : {has_asked_, has_failed_}) out.flag(flag);
   }
@@ -66,11 +66,11 @@ class PlannedElection {
     // A program may ignore a candidate while it has a leader, and each attempt pauses the calls.
     if (has_failed_) return std::nullopt;
     if (transfer.is_stopping && !watch.is_majority(transfer.candidates)) return std::nullopt;
-    return watch.best_follower(transfer.candidates, recent_slots_.back());
+    return watch.best_follower(transfer.candidates, recent_commits_.back());
   }
 
   std::optional<PrincipalId> successor_{};
-  std::array<std::uint64_t, 3> recent_slots_{};  ///< This member's at the last ticks, newest first.
+  std::array<std::uint64_t, 3> recent_commits_{};  ///< At the last ticks, newest first.
   std::uint64_t ticks_left_ = 0;
   std::uint64_t answered_term_ = 0;  ///< Plus one.
   bool has_asked_ = false;           ///< Since the last tick.

@@ -255,6 +255,8 @@ TEST_P(ProgramBackendTest, AReadNeedsASlotOnlyWhileAMemberIsDownOrHasJustRestart
 TEST_P(ProgramBackendTest, ADeposedLeaderAnswersNoReadFromItsOwnState) {
   replicas_.raise_cluster_version();
   replicas_.isolate(r0);
+  replicas_.call(r1, "get");  // It campaigns, and may need a probe before it serves.
+  replicas_.run_ticks(2);
   ASSERT_EQ(replicas_.call(r1, "add"), "3");
   replicas_.loses = std::not_fn(is_of_read_index);
   const RequestId read = replicas_.push(r0, "get");
@@ -283,13 +285,14 @@ TEST_P(ProgramBackendTest, WritesDuringASnapshotSurviveACrashAtEachOfItsSteps) {
   MachineNetwork& network = replicas_.network;
   int total = 3;
   int steps = 0;
-  for (RequestId checkpoint; !network.replies().contains(checkpoint); ++steps) {
+  for (bool is_written = false; !is_written; ++steps) {
     ASSERT_LT(steps, 20);
     const PrincipalId leader = replicas_.leader().value();
-    checkpoint = network.new_request();
+    const RequestId checkpoint = network.new_request();
     network.submit(r1, checkpoint, port_checkpoint, view_of("in parts"));
     for (int step = 0; step < steps; ++step) {
       replicas_.run_ticks(1);
+      is_written = is_written || network.replies().contains(checkpoint);
       ASSERT_EQ(replicas_.call(leader, "add"), std::to_string(++total));
     }
     network.crash(r1);

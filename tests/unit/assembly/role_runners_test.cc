@@ -144,7 +144,9 @@ TEST(ByzantineRunnersTest, OnlyALeadersNoticeShortensTimersAndOnlyOnceInItsView)
   constexpr std::uint8_t view = 7;
   constexpr PrincipalId leader{3};
   struct Follower final : ReplicaReporter {
-    ReplicaStatus replica_status() const override { return {.follows = PrincipalId{3}, .term = view}; }
+    ReplicaStatus replica_status() const override {
+      return {.follows = PrincipalId{3}, .term = view};
+    }
   } const follower;
   PlannedViewChange change;
   const auto timer_after = [&](const Input& input, std::uint64_t in_view) {
