@@ -111,7 +111,7 @@ class LossTest(CounterTest):
         self.await_log(0, "r0 is up")
         submit(hosts, "counter", "push()", "has(301)")
         hosts.kill(0)
-        verify = [BUILD / "bin/parley", "store", "verify", self.data(0)]
+        verify = [str(BUILD / "bin/parley"), "store", "verify", str(self.data(0))]
         self.assertIn(b"journal: intact", subprocess.check_output(verify))
         shutil.rmtree(store)
         older.rename(store)

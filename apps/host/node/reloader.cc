@@ -15,6 +15,7 @@
 #include "apps/host/os/log.h"
 #include "apps/host/revision/revision_source.h"
 #include "apps/host/storage/local_record.h"
+#include "apps/host/storage/store_settings.h"
 
 namespace parley {
 namespace {

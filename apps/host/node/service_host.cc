@@ -30,9 +30,9 @@ std::string machine_of(const std::string& address) {
   return host.starts_with("127.") || host == "[::1]" ? "localhost" : host;
 }
 
-bool agrees_on_time(const ReplicaSupervisor& supervisor) {
+bool agrees_on_time(const ReplicaSupervisor& supervisor, PrincipalId self) {
   if (supervisor.clock() == nullptr) return false;
-  return !supervisor.is_byzantine() || (supervisor.engine().takes_calls() &&
+  return !supervisor.is_byzantine() || (!supervisor.route().membership->members.contains(self) &&
                                         supervisor.clock()->source() >= TimeSource::Holdover);
 }
 
@@ -114,7 +114,7 @@ void ServiceHost::on_supervised(const ReplicaSupervisor& supervisor) {
     log_info(node_name(), fmt::format("object {}: the memory quota is {} bytes",
                                       supervisor.route().name, quota));
   }
-  if (agrees_on_time(supervisor)) log_clock_changes(supervisor, logged);
+  if (agrees_on_time(supervisor, service_.self())) log_clock_changes(supervisor, logged);
 }
 
 void ServiceHost::log_clock_changes(const ReplicaSupervisor& supervisor, Logged& logged) const {
@@ -178,12 +178,13 @@ void ServiceHost::add_metrics(MetricsText& out) const {
           return quota == no_memory_quota ? Value{} : Value{static_cast<double>(quota)};
         });
   gauge("parley_clock_skew_seconds", "This node's wall clock minus the agreed time.",
-        [](const ReplicaSupervisor& each) {
-          return agrees_on_time(each) ? Value{in_seconds(each.clock()->skew())} : Value{};
+        [this](const ReplicaSupervisor& each) {
+          return agrees_on_time(each, service_.self()) ? Value{in_seconds(each.clock()->skew())}
+                                                       : Value{};
         });
   gauge("parley_clock_agreed", "1 while this node's wall clock agrees with a majority of members.",
-        [](const ReplicaSupervisor& each) {
-          if (!agrees_on_time(each)) return Value{};
+        [this](const ReplicaSupervisor& each) {
+          if (!agrees_on_time(each, service_.self())) return Value{};
           return Value{each.clock()->own_clock_agrees() ? 1.0 : 0.0};
         });
 }

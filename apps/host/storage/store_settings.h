@@ -1,16 +1,20 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The file STORE.settings in a node's directory. A store that the objects have left may still hold
-// the recovery guard's log, and the deployment then no longer says how to open it.
+// The settings of a node's stores, and their files STORE.settings. A store that the objects have
+// left may still hold the recovery guard's log, and the deployment then no longer says how to open
+// it.
 #pragma once
 
 #include <filesystem>
 
 #include "core/base/result.h"
-#include "core/kernel/catalogue.h"
-#include "core/kernel/deployment.h"
+#include "core/kernel/tables.h"
 
 namespace parley {
+
+/// The objects and programs of one node share each store, so their settings for it must be equal.
+/// Checks one node, or all of them.
+Status check_store_settings(const Tables& tables, std::optional<PrincipalId> node = std::nullopt);
 
 /// Durably replaces the file if it differs.
 Status write_store_settings(const std::filesystem::path& directory, const PluginUse& store);

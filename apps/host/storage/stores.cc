@@ -64,22 +64,6 @@ Status give_number(Store& store, const std::string& number) {
 
 }  // namespace
 
-Status check_store_settings(const Tables& tables, std::optional<PrincipalId> node) {
-  for (auto later = tables.instances.begin(); later != tables.instances.end(); ++later) {
-    for (auto earlier = tables.instances.begin(); earlier != later; ++earlier) {
-      if (earlier->store.name != later->store.name) continue;
-      if (earlier->store.config == later->store.config) continue;
-      if (base_name(earlier->name) == base_name(later->name)) continue;  // In a handover.
-      const PrincipalSet both = earlier->hosts & later->hosts;
-      if (node ? !both.contains(*node) : both.empty()) continue;
-      return Error{ErrorCode::Configuration, "[[object]] " + later->name + ": store " +
-                                                 later->store.name +
-                                                 " is configured differently in another object"};
-    }
-  }
-  return {};
-}
-
 Result<std::unique_ptr<Stores>> Stores::open(const Tables& tables, PrincipalId self,
                                              const std::filesystem::path& directory) {
   if (Status made = make_directory_durably(directory); !made) return made.error();

@@ -29,10 +29,6 @@ class DiskReserve;
 class RepairableStore;
 class StoreReceipt;
 
-/// The objects and programs of one node share each store, so their settings for it must be equal.
-/// Checks one node, or all of them.
-Status check_store_settings(const Tables& tables, std::optional<PrincipalId> node = std::nullopt);
-
 class Stores {
  public:
   /// Opens what the node's instances need below `directory`, which is locked

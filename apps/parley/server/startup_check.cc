@@ -17,6 +17,7 @@
 #include "apps/host/os/socket.h"
 #include "apps/host/redis/resp_port.h"
 #include "apps/host/storage/local_record.h"
+#include "apps/host/storage/store_settings.h"
 #include "apps/host/storage/stores.h"
 #include "apps/host/storage/trace_writer.h"
 
