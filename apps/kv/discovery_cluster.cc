@@ -26,8 +26,12 @@ std::vector<Shard> shards_of(const ClusterView& view) {
   std::vector<Shard> shards;
   Shard rest{0, cluster_slots_count - 1, view.master(), {}};
   if (rest.primary == nullptr) return shards;
+  // Just after a start no follower counts as available, and a client may keep this map for good.
+  const bool knows_follower = std::ranges::any_of(view.nodes, [&](const ClusterView::Node& node) {
+    return node.available && &node != rest.primary;
+  });
   for (const ClusterView::Node& node : view.nodes) {
-    if (view.all_primaries && node.available && &node != rest.primary) {
+    if (view.all_primaries && (node.available || !knows_follower) && &node != rest.primary) {
       shards.push_back({rest.first_slot, rest.first_slot, &node, {&node}});
       ++rest.first_slot;
     } else {

@@ -89,6 +89,8 @@ TEST_F(CompatibilityTest, WithAllPrimariesEachAvailableFollowerHasASlot) {
   view.all_primaries = true;
   EXPECT_THAT(say(0, "CLUSTER SLOTS"),
               ::testing::MatchesRegex(".2 .3 :0 :0 .*10.0.0.1.* .3 :1 :16383 .*10.0.0.2.*"));
+  for (ClusterView::Node& node : view.nodes) node.available = &node == view.master();
+  EXPECT_THAT(say(0, "CLUSTER SLOTS"), HasSubstr("*3 :0 :0")) << "the leader is never alone";
 }
 
 TEST(ValkeyNumberTest, ANumberHasTheDigitsAndTheExponentOfValkey) {
