@@ -11,20 +11,36 @@
 namespace parley::resp {
 namespace {
 
-/// Appends the commands of a call as a batch holds them, and returns their number of words.
-std::size_t append_commands(Bytes& out, const Ask& ask) {
-  Reader method{parts_of_call(ask.value).method};
-  method.varint();
-  const auto count = static_cast<std::size_t>(method.varint());
-  Writer writer{out};
-  if (ask.batchable == 1) {
-    writer.text(std::to_string(count));
-  } else {
-    method.text();
+/// The commands of a call as a batch holds them.
+class BatchedCommands {
+ public:
+  explicit BatchedCommands(const Ask& ask) {
+    Reader method{parts_of_call(ask.value).method};
+    method.varint();
+    words_count_ = static_cast<std::size_t>(method.varint());
+    if (ask.batchable == 1) {
+      count_word_ = std::to_string(words_count_++);
+    } else {
+      method.text();
+      --words_count_;
+    }
+    words_ = method.rest();
   }
-  writer.raw(method.rest());
-  return ask.batchable == 1 ? count + 1 : count - 1;
-}
+
+  std::size_t words_count() const { return words_count_; }
+  std::size_t size() const {
+    return (count_word_.empty() ? 0 : 1 + count_word_.size()) + words_.size();
+  }
+  void append_to(Bytes& out) const {
+    if (!count_word_.empty()) Writer{out}.text(count_word_);
+    Writer{out}.raw(words_);
+  }
+
+ private:
+  std::string count_word_;  ///< Empty if the call is a batch already.
+  ByteView words_;
+  std::size_t words_count_;
+};
 
 /// The result that a call of its own would have had: one reply, or an array of `count`.
 void encode_part(Bytes& out, ByteView replies, std::size_t count, bool is_array) {
@@ -160,13 +176,15 @@ void CallBatcher::send(const std::shared_ptr<Batch>& batch, Duration now) {
   Bytes call;
   if (members.size() > 1) {
     std::size_t size = 0;
-    for (const Member& member : members) size += member.ask.value.size();
-    Bytes commands;
-    commands.reserve(size);
     std::size_t words_count = 0;
-    for (const Member& member : members) words_count += append_commands(commands, member.ask);
-    const Bytes start = encode_method_start(unstamped, words_count, true);
-    call = encode_call_of_parts(reads, timeout, start, commands);
+    std::vector<BatchedCommands> parts;
+    parts.reserve(members.size());
+    for (const Member& member : members) {
+      size += parts.emplace_back(member.ask).size();
+      words_count += parts.back().words_count();
+    }
+    call = begin_call(reads, timeout, encode_method_start(unstamped, words_count, true), size);
+    for (const BatchedCommands& part : parts) part.append_to(call);
   } else {
     call =
         encode_call_of_parts(reads, timeout, {}, parts_of_call(members.front().ask.value).method);

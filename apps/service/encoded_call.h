@@ -20,17 +20,23 @@ inline Duration timeout_for(Duration request_timeout, std::size_t method_size) {
   return std::min<Duration>(request_timeout + seconds * Duration{1s}, call_timeout_max);
 }
 
-/// An encoded Call without an id, whose method is `start` followed by `rest`.
-inline Bytes encode_call_of_parts(bool reads, Duration timeout, ByteView start, ByteView rest) {
+/// An encoded Call without an id, whose method is `start` followed by `rest_size` bytes that the
+/// caller appends.
+inline Bytes begin_call(bool reads, Duration timeout, ByteView start, std::size_t rest_size) {
   Bytes out;
-  out.reserve(start.size() + rest.size() + call_head_size_max);
+  out.reserve(start.size() + rest_size + call_head_size_max);
   Writer writer{out};
   writer.u8(static_cast<std::uint8_t>(reads ? CallMode::AtLeastOnce : CallMode::ExactlyOnce));
   writer.varint(0);
   writer.varint(static_cast<std::uint64_t>(timeout.count()));
-  writer.varint(start.size() + rest.size());
+  writer.varint(start.size() + rest_size);
   writer.raw(start);
-  writer.raw(rest);
+  return out;
+}
+
+inline Bytes encode_call_of_parts(bool reads, Duration timeout, ByteView start, ByteView rest) {
+  Bytes out = begin_call(reads, timeout, start, rest.size());
+  Writer{out}.raw(rest);
   return out;
 }
 

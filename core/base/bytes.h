@@ -51,11 +51,24 @@ class SharedBytes {
   /// The concatenation of the two.
   SharedBytes(ByteView head, ByteView tail) {
     if (head.empty() && tail.empty()) return;
+    append_to(append_to(allocate(head.size() + tail.size(), 0), head), tail);
+  }
+  /// The same. If `tail` is the end of `donor`, which has no other owner and room for `head`, this
+  /// takes the donor's memory and leaves `tail` where it is. `head` lies outside the donor.
+  SharedBytes(ByteView head, ByteView tail, SharedBytes& donor) {
+    Block* const block = donor.block_;
     const std::size_t size = head.size() + tail.size();
-    void* memory = ::operator new(sizeof(Block) + size);
-    block_ = new (memory) Block{.owners = {1}, .size = size};
-    if (!head.empty()) std::memcpy(data(block_), head.data(), head.size());
-    if (!tail.empty()) std::memcpy(data(block_) + head.size(), tail.data(), tail.size());
+    if (block == nullptr || tail.empty() ||
+        tail.data() + tail.size() != data(block) + block->size ||
+        size > block->offset + block->size || block->offset + block->size - size > offset_max ||
+        block->owners.load(std::memory_order_acquire) != 1) {
+      *this = SharedBytes{head, tail};
+      return;
+    }
+    block->offset = static_cast<std::uint32_t>(block->offset + block->size - size);
+    block->size = size;
+    append_to(data(block), head);
+    block_ = std::exchange(donor.block_, nullptr);
   }
 
   SharedBytes(const SharedBytes& other) noexcept : block_(other.block_) {
@@ -85,12 +98,30 @@ class SharedBytes {
   }
 
  private:
+  friend class GatheredBytes;
+
   struct Block {
-    std::atomic<std::size_t> owners;
+    std::atomic<std::uint32_t> owners;
+    std::uint32_t offset;  ///< Unused bytes between this header and the data.
     std::size_t size;
   };
+  /// A short value must not keep a large block alive.
+  static constexpr std::size_t offset_max = 64;
 
-  static std::uint8_t* data(Block* block) { return reinterpret_cast<std::uint8_t*>(block + 1); }
+  static std::uint8_t* data(Block* block) {
+    return reinterpret_cast<std::uint8_t*>(block + 1) + block->offset;
+  }
+
+  static std::uint8_t* append_to(std::uint8_t* out, ByteView bytes) {
+    if (!bytes.empty()) std::memcpy(out, bytes.data(), bytes.size());
+    return out + bytes.size();
+  }
+
+  std::uint8_t* allocate(std::size_t size, std::uint32_t offset) {
+    void* memory = ::operator new(sizeof(Block) + offset + size);
+    block_ = new (memory) Block{.owners = {1}, .offset = offset, .size = size};
+    return data(block_);
+  }
 
   void release() noexcept {
     if (block_ == nullptr || block_->owners.fetch_sub(1, std::memory_order_acq_rel) != 1) return;

@@ -6,6 +6,7 @@
 // varints are refused.
 #pragma once
 
+#include <concepts>
 #include <cstdint>
 #include <cstring>
 #include <optional>
@@ -16,9 +17,46 @@
 
 namespace parley {
 
+/// The output of a Writer that refers to its large fields, so that only join() copies them.
+class GatheredBytes {
+ public:
+  GatheredBytes() { copied_.reserve(128); }  // Most records are small.
+
+  SharedBytes join() const {
+    SharedBytes joined;
+    if (copied_.empty()) return joined;  // Each field has its length there.
+    std::uint8_t* out = joined.allocate(copied_.size() + fields_size_, headroom);
+    std::size_t done = 0;
+    for (const Field& field : fields_) {
+      out = SharedBytes::append_to(out, ByteView{copied_}.subspan(done, field.position - done));
+      out = SharedBytes::append_to(out, field.bytes);
+      done = field.position;
+    }
+    SharedBytes::append_to(out, ByteView{copied_}.subspan(done));
+    return joined;
+  }
+
+ private:
+  friend class Writer;
+
+  struct Field {
+    std::size_t position;  ///< In `copied_`.
+    ByteView bytes;
+    SharedBytes owner;
+  };
+  static constexpr std::size_t field_size_min = 256;
+  /// The kernel puts the head of a log entry before its record.
+  static constexpr std::uint32_t headroom = 8;
+
+  Bytes copied_;
+  std::vector<Field> fields_;
+  std::size_t fields_size_ = 0;
+};
+
 class Writer {
  public:
   explicit Writer(Bytes& out) : out_(out) {}
+  explicit Writer(GatheredBytes& out) : out_(out.copied_), gathered_(&out) {}
 
   void u8(std::uint8_t value) { out_.push_back(value); }
   void u16(std::uint16_t value) { fixed(value); }
@@ -37,6 +75,15 @@ class Writer {
     varint(bytes.size());
     raw(bytes);
   }
+  /// A template, so that `bytes({})` is not ambiguous.
+  void bytes(const std::same_as<SharedBytes> auto& shared) { lasting_bytes(shared, shared); }
+  /// Like bytes(), for a field that belongs to `owner` or else outlives the output.
+  void lasting_bytes(ByteView field, const SharedBytes& owner = {}) {
+    if (gathered_ == nullptr || field.size() < GatheredBytes::field_size_min) return bytes(field);
+    varint(field.size());
+    gathered_->fields_.push_back({out_.size(), field, owner});
+    gathered_->fields_size_ += field.size();
+  }
   void text(std::string_view text) { bytes(view_of(text)); }
 
   /// A varint count, then ascending gaps: small sets are small.
@@ -49,7 +96,7 @@ class Writer {
     });
   }
 
-  std::size_t size() const { return out_.size(); }
+  std::size_t size() const { return out_.size() + (gathered_ ? gathered_->fields_size_ : 0); }
 
  private:
   template <class Number>
@@ -60,6 +107,7 @@ class Writer {
   }
 
   Bytes& out_;
+  GatheredBytes* gathered_ = nullptr;
 };
 
 class Reader {
@@ -133,22 +181,22 @@ class Reader {
 /// What `write` writes with the Writer it is given.
 template <class Write>
 SharedBytes written(Write&& write) {
-  Bytes bytes;
-  bytes.reserve(128);  // Most records are small.
+  GatheredBytes bytes;
   Writer out{bytes};
   write(out);
-  return SharedBytes{bytes};
+  return bytes.join();
 }
 
-/// What `write` writes, and then `tail` as Writer::bytes. The tail is copied only once.
+/// What `write` writes, and then `tail` as Writer::bytes. The tail is copied only once, or
+/// not at all if `donor` can give up its memory.
 template <class Write>
-SharedBytes written_before(ByteView tail, Write&& write) {
+SharedBytes written_before(ByteView tail, Write&& write, SharedBytes* donor = nullptr) {
   Bytes head;
   head.reserve(64);
   Writer out{head};
   write(out);
   out.varint(tail.size());
-  return SharedBytes{head, tail};
+  return donor != nullptr ? SharedBytes{head, tail, *donor} : SharedBytes{head, tail};
 }
 
 }  // namespace parley

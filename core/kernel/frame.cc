@@ -23,10 +23,7 @@ Error malformed(std::string what) {
 }  // namespace
 
 SharedBytes encode_body(const Statement& statement, const FrameHeader& header) {
-  // One scratch buffer a thread would be a global; records are small, so the
-  // size is computed close enough and the vector grows at most once.
-  Bytes out;
-  out.reserve(128 + statement.record.size());
+  GatheredBytes out;
   Writer writer{out};
   writer.u8(frame_version);
   writer.u8(header.mechanism);
@@ -41,11 +38,11 @@ SharedBytes encode_body(const Statement& statement, const FrameHeader& header) {
   writer.varint(header.publication);
   writer.principals(statement.verifiers);
   writer.principals(statement.auditors);
-  writer.bytes(statement.record);
+  writer.lasting_bytes(statement.record);
   if (header.records > 0) writer.varint(header.records);
   if (header.certificates_digest) writer.raw(header.certificates_digest->bytes);
   if (header.serial > 0) writer.varint(header.serial);
-  return SharedBytes{out};
+  return out.join();
 }
 
 SharedBytes evidence_with(const SharedBytes& seal, ByteView certificates) {

@@ -6,14 +6,14 @@
 
 namespace parley {
 
-SharedBytes wrap(const LogHead& head, ByteView record) {
+SharedBytes wrap(const LogHead& head, ByteView record, SharedBytes donor) {
   Bytes out;
   out.reserve(2);
   Writer writer{out};
   writer.varint(head.finished.size());
   for (const PublicationId id : head.finished) writer.varint(id.value);
   encode_publications(writer, head.begun);
-  return SharedBytes{out, record};
+  return SharedBytes{out, record, donor};
 }
 
 namespace {

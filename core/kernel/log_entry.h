@@ -22,7 +22,8 @@ struct LogHead {
   std::vector<std::pair<PublicationKey, const Publication*>> begun;
 };
 
-SharedBytes wrap(const LogHead& head, ByteView record);
+/// The entry reuses the memory of `donor`, the owner of `record`, if it can.
+SharedBytes wrap(const LogHead& head, ByteView record, SharedBytes donor = {});
 
 /// Where a log ends.
 inline LogIndex last_of(const Recovered& log) {

@@ -138,7 +138,9 @@ void Node::State::perform(Hosted& hosted, std::vector<Effect>& list) {
 
 void Node::State::persist(Hosted& hosted, Persist& persist, bool last_append) {
   if (Append* append = std::get_if<Append>(&persist.change)) {
-    append->record = wrap(last_append ? take_head(hosted) : LogHead{}, append->record);
+    const ByteView record = append->record;
+    append->record =
+        wrap(last_append ? take_head(hosted) : LogHead{}, record, std::move(append->record));
   } else if (Snapshot* snapshot = std::get_if<Snapshot>(&persist.change)) {
     // Stands for every record before it, so what ended needs no mention.
     hosted.finished.clear();

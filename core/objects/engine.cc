@@ -196,7 +196,9 @@ void ObjectEngine::sort_out(Effects& from_backend, Effects& effects) {
         reply->value = SharedBytes{encode_outcome({.kind = OutcomeKind::Unknown})};
     }
     if (reply != nullptr && (reply->request.value & engine_request_bit) != 0) {
+      SharedBytes* const outer = std::exchange(outcome_, &reply->value);
       on_outcome(reply->request, reply->value, effects);
+      outcome_ = outer;
       continue;
     }
     if (reply != nullptr) pushes_.on_reply(*reply, supports_ids(), spec_.branch_offset);
@@ -395,9 +397,8 @@ void ObjectEngine::end(CallId id, CallResultKind kind, ByteView value, Effects& 
     effects.push_back(Note{&engine_notes::served, {call.asker.member->value}});
     return answer_forward(call.asker, kind, value, call.owner, effects);
   }
-  effects.push_back(Reply{call.asker.request, written_before(value, [&](Writer& out) {
-                            out.u8(static_cast<std::uint8_t>(kind));
-                          })});
+  const auto write_kind = [&](Writer& out) { out.u8(static_cast<std::uint8_t>(kind)); };
+  effects.push_back(Reply{call.asker.request, written_before(value, write_kind, outcome_)});
   if (call.is_upload() && call.session != 0 && kind != CallResultKind::Ok) {
     cancel_upload({call.session, id}, effects);
   }

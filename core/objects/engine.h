@@ -374,6 +374,8 @@ class ObjectEngine final : public Machine, public RestartObserver {
   /// Drawn with the first call: an answer to an earlier life of this node must
   /// not be taken for one to this. 0: not drawn.
   std::uint64_t life_ = 0;
+  /// The backend's reply during on_outcome(). The caller's reply takes over its memory.
+  SharedBytes* outcome_ = nullptr;
   std::uint64_t forwards_ = 0;  ///< How many this life made.
   std::map<PrincipalId, TakenLives> taken_;
   struct EarlyCall {

@@ -5,6 +5,8 @@
 
 #include <thread>
 
+#include "core/base/codec.h"
+
 namespace parley {
 namespace {
 
@@ -17,6 +19,38 @@ TEST(SharedBytesTest, HoldsACopyOfItsSource) {
 }
 
 // Goal: a record is encoded once; after that only pointers move.
+TEST(SharedBytesTest, OnlyTheSoleOwnerGivesUpItsMemory) {
+  const struct {
+    std::string head;
+    std::size_t from, size;
+    bool is_shared, is_reused;
+  } rows[] = {{"ab", 2, 98, false, true}, {"a", 2, 98, false, true},   {"abc", 2, 98, false, false},
+              {"ab", 2, 98, true, false}, {"ab", 2, 97, false, false}, {"ab", 99, 1, false, false}};
+  const std::string text(100, 'x');
+  for (const auto& row : rows) {
+    SharedBytes donor{view_of(text)};
+    const SharedBytes other = row.is_shared ? donor : SharedBytes{};
+    const ByteView tail = donor.view().subspan(row.from, row.size);
+    const SharedBytes joined{view_of(row.head), tail, donor};
+    EXPECT_EQ(text_of(joined), row.head + std::string(row.size, 'x'));
+    EXPECT_EQ(&joined.view().back() == &tail.back(), row.is_reused);
+    EXPECT_EQ(text_of(donor), row.is_reused ? "" : text);
+  }
+}
+
+TEST(SharedBytesTest, GatheredFieldsHaveTheSameEncodingAndOutliveTheirSource) {
+  const auto write = [](Writer& out) {
+    for (const std::size_t size : {0U, 255U, 256U, 1U, 70'000U, 256U}) {
+      out.varint(out.size());
+      out.bytes(SharedBytes{Bytes(size, static_cast<std::uint8_t>(out.size()))});
+    }
+  };
+  Bytes copied;
+  Writer out{copied};
+  write(out);
+  EXPECT_TRUE(equal(written(write), copied));
+}
+
 TEST(SharedBytesTest, CopiesPointToTheSameBytes) {
   const SharedBytes original{view_of("record")};
   const SharedBytes copy = original;
