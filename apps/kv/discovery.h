@@ -40,6 +40,8 @@ struct ClusterView {
   /// Where clients should go: to the leader, or else to the first available node. Null while this
   /// node is not ready.
   const Node* master() const;
+  /// The error for a command that covers all keys, if another primary answers for the same keys.
+  std::optional<CommandReply> refusal_of_all_keys() const;
   /// The names under which SENTINEL knows the master.
   std::vector<std::string> master_names() const;
   /// Forty hexadecimal digits that every node derives in the same way.

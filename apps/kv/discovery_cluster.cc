@@ -119,6 +119,14 @@ std::string cluster_node_line(const ClusterView& view, const ClusterView::Node& 
 
 }  // namespace
 
+std::optional<CommandReply> ClusterView::refusal_of_all_keys() const {
+  const Node* const primary = master();
+  if (!all_primaries || primary == &nodes[self]) return std::nullopt;
+  if (primary == nullptr) return failure("CLUSTERDOWN " + unready_because);
+  return failure("ERR all primaries have the same keys; use SCAN, or send this command only to " +
+                 primary->host + ':' + std::to_string(primary->port));
+}
+
 /// The Redis Cluster specification: CRC-16/XMODEM of the key, or of its hash tag.
 std::uint64_t cluster_slot_of(std::string_view key) {
   const std::size_t open = key.find('{');

@@ -213,6 +213,10 @@ Session::Judged Session::judge(WordViews words) {
     host_.count_command(false, last_info_ ? last_info_->index : facts_.commands.names().size());
     command.refusal = facts_.commands.refusal(command.info, words);
     if (!facts_.has_object()) command.refusal = failure(no_data_commands);
+    // A transaction goes to one node only.
+    if (last_info_ != nullptr && last_info_->covers_all_keys && !command.refusal &&
+        !transaction_.is_open())
+      command.refusal = host_.cluster_view().refusal_of_all_keys();
     if (last_info_ != nullptr && last_info_->blocks) command.blocking = blocking_form(words);
   }
   check_version(command, words);

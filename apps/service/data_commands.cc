@@ -59,6 +59,7 @@ std::unordered_map<std::string, CommandInfo> listed_commands(const Object& objec
                     .adds_no_data = lists_flag(*entry, "write") && !lists_flag(*entry, "denyoom"),
                     .blocks = lists_flag(*entry, "blocking"),
                     .publishes = example.front() == "publish" && *arity == 3,
+                    .covers_all_keys = example.front() == "keys" || example.front() == "dbsize",
                     .reply = reply_class_of(example.front())});
   }
   return listed;

@@ -75,7 +75,8 @@ struct CommandInfo {
   bool writes = false;        ///< It is logged. If neither is set, the arguments decide.
   bool adds_no_data = false;  ///< It has the flag `write`, and not `denyoom`.
   bool blocks = false;
-  bool publishes = false;  ///< The port replaces its reply by the number of receivers.
+  bool publishes = false;        ///< The port replaces its reply by the number of receivers.
+  bool covers_all_keys = false;  ///< Cluster clients add up its replies from all primaries.
   ReplyClass reply = ReplyClass::Any;
 };
 

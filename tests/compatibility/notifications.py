@@ -8,6 +8,7 @@ import http.client
 import json
 import socket
 import sys
+import tomllib
 from pathlib import Path
 
 from servers import HOST, Parley, Reply, Servers, as_map, ask, read_reply, running, wait_until
@@ -246,6 +247,12 @@ def the_compatibility_changes_node_by_node(build: Path) -> None:
             text = servers.deployment.read_text()
             servers.deployment.write_text(text.replace("valkey-9", "redis-7"))
         write(older)
+        with servers.killed(2):
+            wait_until("r2 counts as stopped", lambda: ask(older, "CLIENT UNPAUSE") == "OK")
+            # A node whose host still accepts connections may have clients.
+            address = tomllib.loads(text)["principals"]["r2"]["address"]
+            with socket.create_server((HOST, int(address.rpartition(":")[2]))):
+                wait_until("the reply names r2", lambda: "by r2;" in str(ask(older, "CLIENT UNPAUSE")))
         for port, name in ((older, "parley"), (newer, "redis")):
             expect(as_map(ask(port, "HELLO"))["server"], name)
             expect(ask(port, "LRANGE numbers 0 -1"), ["0.1", "0.10000000000000001"])

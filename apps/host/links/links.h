@@ -51,6 +51,8 @@ struct LinkCounters {
   std::uint64_t restarts = 0;
   std::uint64_t legacy_hellos = 0;  ///< Refused because the peer runs Parley 0.1.0.
   std::uint64_t queue_bytes = 0;    ///< A gauge.
+  /// The latest attempt to connect found the peer's host up, and nothing listening there.
+  bool is_stopped = false;
 };
 
 /// What came over links from nobody in particular and was thrown away.

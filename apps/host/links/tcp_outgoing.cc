@@ -122,7 +122,10 @@ void OutgoingLink::on_writable() {
     blocked_ = false;
     return flush();
   }
-  if (const int error = socket_error(socket_.fd()); error != 0) return retry(std::strerror(error));
+  const int error = socket_error(socket_.fd());
+  if (error != 0) retry(std::strerror(error));
+  context_.counters(peer_).is_stopped = error == ECONNREFUSED;
+  if (error != 0) return;
   if (!context_.tls.encrypts_to(peer_)) return greet();
   if (!stream_.start_tls(*context_.tls.identity(), TlsChannel::End::Client)) {
     return retry("the TLS handshake could not be sent");
@@ -292,6 +295,7 @@ void OutgoingLink::retry(const std::string& why, bool timed_out) {
     if (++addresses_tried_ >= addresses_count) addresses_tried_ = 0;
   }
   ++context_.counters(peer_).connect_failures;
+  context_.counters(peer_).is_stopped = false;
   socket_.close();
   stream_ = {};
   blocked_ = false;

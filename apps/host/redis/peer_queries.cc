@@ -4,7 +4,6 @@
 #include "apps/control/health/heartbeat.h"
 #include "apps/host/links/links.h"
 #include "apps/host/os/entropy.h"
-#include "apps/host/os/log.h"
 #include "apps/kv/client_control.h"
 #include "apps/service/resp_settings.h"
 
@@ -124,8 +123,6 @@ bool PeerQueries::on_frame(PrincipalId from, ByteView frame) {
                  (std::holds_alternative<std::int64_t>(answer->value) && is_authentic()))) {
     round.answers.push_back(*std::move(answer));
     round.unconfirmed.erase(from);
-  } else if (answer && !std::holds_alternative<std::int64_t>(answer->value)) {
-    round.unable.insert(from);
   }
   if (round.is_over(SteadyClock::now())) finish(number);
   return true;
@@ -134,14 +131,12 @@ bool PeerQueries::on_frame(PrincipalId from, ByteView frame) {
 void PeerQueries::finish(std::uint64_t round) {
   Round ended = std::move(rounds_.extract(round).mapped());
   const Deployment& deployment = parts_.tables.deployment;
-  // Clients of release 0.3.0 rely on these commands while a node is down or not yet upgraded.
-  const PrincipalSet excused =
-      resp_of(deployment).like_valkey ? PrincipalSet{} : ended.unasked | ended.unable;
   ended.unconfirmed.for_each([&](PrincipalId peer) {
-    const std::string& name = deployment.principals[peer.value].name;
-    if (!excused.contains(peer)) return ended.answers.push_back(unconfirmed_by(name));
-    log_warning(deployment.principals[parts_.self.value].name,
-                name + " did not run a CLIENT KILL, UNBLOCK or PAUSE; repeat it there");
+    // A stopped node has no clients, and programs of release 0.3.0 expect success while it is down.
+    const bool is_excused = !resp_of(deployment).like_valkey && !parts_.links.hears(peer) &&
+                            parts_.links.statistics().peers[peer.value].is_stopped;
+    if (!is_excused)
+      ended.answers.push_back(unconfirmed_by(deployment.principals[peer.value].name));
   });
   ended.done(encode_result({CallResultKind::Ok, encode_command_reply({std::move(ended.answers)})}));
 }

@@ -39,7 +39,6 @@ class PeerQueries {
     PrincipalSet unasked;
     PrincipalSet unconfirmed;
     PrincipalSet awaited{};
-    PrincipalSet unable{};  ///< They have refused the command, as release 0.3.0 does.
     CommandReply::Array answers{};
 
     bool is_over(SteadyClock::time_point now) const {

@@ -80,7 +80,10 @@ class DataComparer {
     constexpr std::int64_t cluster_databases = 16;
     for (std::int64_t database = 0; database < cluster_databases; ++database) {
       cluster_.require({"SELECT", std::to_string(database)});
-      if (reply_string(cluster_.require({"DBSIZE"})) != "0") databases.insert(database);
+      scan_keys(cluster_, [&](const Words& keys) {
+        if (!keys.empty()) databases.insert(database);
+        return keys.empty();
+      });
     }
     return databases;
   }

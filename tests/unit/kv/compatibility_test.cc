@@ -93,6 +93,16 @@ TEST_F(CompatibilityTest, WithAllPrimariesEachAvailableFollowerHasASlot) {
   EXPECT_THAT(say(0, "CLUSTER SLOTS"), HasSubstr("*3 :0 :0")) << "the leader is never alone";
 }
 
+TEST_F(CompatibilityTest, WithAllPrimariesOnlyOneCountsTheKeys) {
+  EXPECT_EQ(say(0, "SET k v; DBSIZE"), "+OK :1");
+  view.all_primaries = true;
+  for (const char* command : {"DBSIZE", "KEYS *"})
+    EXPECT_THAT(say(0, command), ::testing::MatchesRegex("-ERR .* only to 10.0.0.2:.*"));
+  EXPECT_EQ(say(0, "SCAN 0"), "*2 $1 0 *1 $1 k");
+  view.leader = view.self;
+  EXPECT_EQ(say(0, "DBSIZE; KEYS *"), ":1 *1 $1 k");
+}
+
 TEST(ValkeyNumberTest, ANumberHasTheDigitsAndTheExponentOfValkey) {
   for (const char* text : {"0.1", "-0", "100000000000000000", "1e+19", "12345678901234567000",
                            "0.000001", "1e-7", "-1.234e-4", "1.23451234567e+4", "5e-324", "-inf"})
