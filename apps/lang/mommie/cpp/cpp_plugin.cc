@@ -186,6 +186,7 @@ std::string description(const Program& program, const SourceText& source) {
   return std::string{"PluginDescription{.kind = "} +
          (object ? "PARLEY_KIND_BACKEND" : "PARLEY_KIND_PROGRAM") +
          ", .name = " + cpp_literal(plugin_name(program)) + ", .version = " + cpp_version(source) +
+         ", .maturity = PARLEY_PROGRAM_MATURITY" +
          ", .fault_model = PARLEY_FAULT_MODEL_" + (byzantine ? "BYZANTINE" : "CRASH") +
          (object ? ", .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG" : "") +
          (object && has_clients ? " | PARLEY_GUARANTEE_BYZANTINE" : "") +
@@ -235,6 +236,9 @@ CppText cpp_plugin(const Program& program, const CppNames& names, const SourceTe
     if (!program.records.empty()) write_needs(program, names, source, out);
     write_factory(program, names, out);
   }
+  out.line("#ifndef PARLEY_PROGRAM_MATURITY");
+  out.line("#define PARLEY_PROGRAM_MATURITY PARLEY_MATURITY_EXPERIMENTAL");
+  out.line("#endif");
   std::string text = description(program, source);
   if (!constants.empty()) text = "with_fields(" + text + ", fields)";
   if (has_notes) text = "with_notes(" + text + ", notes)";
