@@ -17,7 +17,7 @@ from typing import Any, NamedTuple
 
 HERE = Path(__file__).resolve().parent
 EXAMPLES = HERE.parents[2] / "apps/examples"
-SAFETY = {"agreement", "Agreement", "OneCertificate", "NoFork", "Final"}
+SAFETY = {"agreement", "Agreement", "OneCertificate", "NoFork", "Final", "Lemma"}
 ADVERSARY_ONLY = "--behaviours steer --faults crash_restart --ticks 1 --clients 1".split()
 SEARCHES_MAX = 24
 SEEDS_PER_SEARCH = 8
@@ -30,6 +30,7 @@ class Mistake(NamedTuple):
     text: str
     replacement: str
     places: int = 1
+    lemma: str = ""  # A step of the safety argument, which is checked as a further invariant.
 
 
 MISTAKES = [
@@ -57,6 +58,8 @@ def deploy(mistake: Mistake, folder: Path) -> Path:
     source = (home / f"{name}.mommie").read_text()
     if source.count(mistake.text) != mistake.places:
         sys.exit(f"{name}.mommie: '{mistake.text}' has changed; update the table of mistakes")
+    if mistake.lemma:
+        source = source.replace("INVARIANT", f"INVARIANT Lemma == {mistake.lemma};\nINVARIANT", 1)
     (folder / f"{name}.mommie").write_text(source.replace(mistake.text, mistake.replacement))
     deployment = folder / f"{name}.toml"
     text = (HERE / deployment.name).read_text()

@@ -12,12 +12,16 @@ from pathlib import Path
 from mistakes import EXAMPLES, Mistake, deploy, find
 
 
-def pbft(name: str, text: str, replacement: str, places: int = 1) -> Mistake:
-    return Mistake("pbft", name, 1, text, replacement, places)
+def pbft(name: str, text: str, replacement: str, places: int = 1, lemma: str = "") -> Mistake:
+    return Mistake("pbft", name, 1, text, replacement, places, lemma)
 
 
-def hotstuff(name: str, text: str, replacement: str, places: int = 1) -> Mistake:
-    return Mistake("hotstuff", name, 1, text, replacement, places)
+def hotstuff(name: str, text: str, replacement: str, places: int = 1, lemma: str = "") -> Mistake:
+    return Mistake("hotstuff", name, 1, text, replacement, places, lemma)
+
+
+def never_falls(variable: str) -> str:
+    return f"FORALL r IN CORRECT : Replica[r].{variable}' >= Replica[r].{variable}"
 
 
 UNSAFE = [
@@ -28,7 +32,8 @@ UNSAFE = [
     pbft("a vote before the new view", "active AND INSIDE(p.slot)", "INSIDE(p.slot)"),
     pbft("a commit in an old view", "] Prepare p {{ view == current; }}", "] Prepare p"),
     pbft("volatile votes", "VAR Set<Nat> voted", "VOLATILE VAR Set<Nat> voted"),
-    pbft("a volatile view", "VAR Nat current", "VOLATILE VAR Nat current"),
+    pbft("a volatile view", "VAR Nat current", "VOLATILE VAR Nat current",
+         lemma=never_falls("current")),
     pbft("a volatile view change", "VAR Bool active", "VOLATILE VAR Bool active"),
     pbft("a view change without certificates", "{prepared[s] : s IN KEYS(prepared)}", "{}"),
     pbft("a return to an old view", "n.view >= AWAITED AND ", ""),
@@ -37,7 +42,7 @@ UNSAFE = [
     hotstuff("a smaller certificate", "[R >= Q] Vote", "[R >= Q - 1] Vote", 2),
     hotstuff("two votes in a view", "p.view > MAX({voted,", "p.view >= MAX({voted,"),
     hotstuff("a lock that falls", "MAX({locked, GET(p.justify).parentView})",
-             "GET(p.justify).parentView"),
+             "GET(p.justify).parentView", lemma=never_falls("locked")),
     hotstuff("a commit after two blocks", "final <- chain[i].slot + 1",
              "final <- chain[i].slot + 2"),
     hotstuff("an unchecked fetched block", " AND SOME(DIGEST(h.block)) == wanted\n  @@{\n"
@@ -56,6 +61,11 @@ def main() -> int:
             found = find(parley, deploy(mutant, folder), mutant.seed)
             print(f"{mutant.program}, {mutant.name}: {found or 'NOT FOUND'}", flush=True)
             failed |= found is None
+            if mutant.lemma:
+                unchanged = mutant._replace(replacement=mutant.text)
+                found = find(parley, deploy(unchanged, folder), mutant.seed)
+                print(f"  its lemma in the unchanged program: {found or 'holds'}", flush=True)
+                failed |= found is not None
     return int(failed)
 
 
