@@ -8,6 +8,6 @@ rule_files:
   - rules/node.yml
 scrape_configs:
   - job_name: parley  # The rules rely on this name.
-    scrape_interval: 5s  # At most 15s: panels compute rates over one minute.
+    scrape_interval: 5s  # Above 15s, one outage may notify more than once.
     file_sd_configs:
       - files: [targets.json]

@@ -106,3 +106,15 @@ tests:
               summary: "the condition versions_differ has held for an hour"
               description: "Finish the upgrade, one node at a time."
               runbook_url: "/user/runbooks/alerts.html#parleyconditionpersists"
+
+  - name: the timeouts of an outage do not outlast its alert
+    interval: 1m
+    input_series:
+      - { series: 'up{job="parley", instance="r1"}', values: 1x11 }
+      - { series: 'parley_ready{job="parley", instance="r1"}', values: 0x8 1x2 }
+      - { series: 'parley_requests_expired_total{job="parley", instance="r1"}', values: 0+9x9 81 81 }
+    promql_expr_test:
+      - expr: count(ALERTS{alertname=~"ParleyUnavailable|ParleyRequestsExpire", alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{ labels: "{}", value: 2 }]
+      - { expr: ALERTS, eval_time: 11m, exp_samples: [] }

@@ -25,59 +25,129 @@ groups:
       - record: job:parley_decided_position:max
         expr: max by (job, deployment, namespace, service, exported_instance) (parley_decided_position)
 
-  # Each condition that holds, with its remedy as a label. tests/e2e/monitor/conditions.py checks the
+  # Each condition that holds, described by labels. tests/e2e/monitor/conditions.py checks the
   # names and remedies in this file against apps/control/health/condition.cc.
   - name: parley_node_conditions
+    interval: 5s  # At Prometheus's default, the verdict would be a minute old.
     rules:
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="not_running"}', labels: { remedy: "Wait until the node has started, or start it again." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="store_waiting"}', labels: { remedy: "Free disk space or raise the limit on open files. Keep the store's files." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="history_conflict"}', labels: { remedy: "This node may hold the only copy of some writes, so do not replace it. If this lasts, stop the clients, copy every data directory and follow the node's log." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="no_data"}', labels: { remedy: "If the cluster has run before, first check that every node's disk is mounted, and start the nodes that have data. If it is new, follow the stated reason." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="suspended"}', labels: { remedy: "Keep the node's directory, and follow the stated reason and the node's log." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="unconfirmed"}', labels: { remedy: "Start the other members, or repair the network." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="recovering"}', labels: { remedy: "Start all members, and stop none until the node has recovered. If a majority has lost its data, recovery cannot finish; see docs/runbooks/backup-restore.md." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="data_lost"}', labels: { remedy: "Keep the node's directory, and follow the steps in its log." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="disk_stalled"}', labels: { remedy: "Check the disk, and move other load away from it." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="no_quorum"}', labels: { remedy: "Start the members that are down, or repair the network. A member that runs states its own reason." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="no_progress"}', labels: { remedy: "If this lasts, check the members' disks, links and logs, and that a Byzantine backend has a running gateway." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="far_behind"}', labels: { remedy: "Unless the lag falls, repair the node's disk or link, or write less." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="outside_hierarchy"}', labels: { remedy: "Check that the Oracle has a quorum and that this node reaches it; see docs/operating/hierarchy-faults.md." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="store_damaged"}', labels: { remedy: "The node's log says what the repair waits for. Export the data before any restart." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="revision_refused"}', labels: { remedy: "Give the node what its log asks for, or cancel the change." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="disk_full"}', labels: { remedy: "Enlarge the disk, or delete keys or other programs' files. Keep the store's files." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="replicas_differ"}', labels: { remedy: "Keep every data directory, and follow docs/operating/comparison.md." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="entries_conflict"}', labels: { remedy: "Stop the clients, copy every data directory, and follow \"Conflicting histories\" in docs/operating/recovery.md." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="frozen"}', labels: { remedy: "Finish or undo the upgrade as docs/plugins/changing.md describes." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition=~"certificate_expired|certificate_expiring"}', labels: { remedy: "Renew the certificate, and reload the node." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition=~"quota_full|quota_near"}', labels: { remedy: "Delete keys, or raise [resp] memory_quota." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="member_missing"}', labels: { remedy: "Bring the missing member back before you stop another. If it runs, follow its own reason. Replace it only if its disk is lost. If a change was abandoned, apply the file again." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="change_unfinished"}', labels: { remedy: "While the change runs, keep every node running. If it was abandoned, apply a corrected file." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="snapshots_differ"}', labels: { remedy: "Check that the plugin is deterministic; see docs/operating/comparison.md." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="backup_late"}', labels: { remedy: "Check the backup's disk and the node's log." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="clients_refused"}', labels: { remedy: "Close idle connections, or raise [resp] clients_max and the limit on open files." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="plugin_not_applied"}', labels: { remedy: "Run parley plan and parley apply, or put the running build back into the plugin folder." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="builds_differ"}', labels: { remedy: "Copy one build of the plugin to every host, and run parley apply. If the object has no quorum, first follow the log of a node." } }
-      # No node exports these conditions.
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="not_running"}', labels: { cause: "Starting or stopping", remedy: "Wait until the node has started, or start it again." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="store_waiting"}', labels: { cause: "The store lacks disk space or file descriptors", remedy: "Free disk space or raise the limit on open files. Keep the store's files." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="history_conflict"}', labels: { cause: "The data may conflict with a peer's", remedy: "This node may hold the only copy of some writes, so do not replace it. If this lasts, stop the clients, copy every data directory and follow the node's log." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="no_data"}', labels: { cause: "No data", remedy: "If the cluster has run before, first check that every node's disk is mounted, and start the nodes that have data. If it is new, follow the stated reason." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="suspended"}', labels: { cause: "Suspended", remedy: "Keep the node's directory, and follow the stated reason and the node's log." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="unconfirmed"}', labels: { cause: "Waiting for peers to confirm the data", remedy: "Start the other members, or repair the network." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="recovering"}', labels: { cause: "Recovering lost data", remedy: "Start all members, and stop none until the node has recovered. If a majority has lost its data, recovery cannot finish; see docs/runbooks/backup-restore.md." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="data_lost"}', labels: { cause: "Lost data cannot be restored", remedy: "Keep the node's directory, and follow the steps in its log." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="disk_stalled"}', labels: { cause: "The disk has stalled", remedy: "Check the disk, and move other load away from it." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="no_quorum"}', labels: { cause: "No quorum", remedy: "Start the members that are down, or repair the network. A member that runs states its own reason." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="no_progress"}', labels: { cause: "No progress", remedy: "If this lasts, check the members' disks, links and logs, and that a Byzantine backend has a running gateway." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="far_behind"}', labels: { cause: "Far behind the leader", remedy: "Unless the lag falls, repair the node's disk or link, or write less." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="outside_hierarchy"}', labels: { cause: "Not a full member of the hierarchy", remedy: "Check that the Oracle has a quorum and that this node reaches it; see docs/operating/hierarchy-faults.md." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="store_damaged"}', labels: { cause: "The store is damaged", remedy: "The node's log says what the repair waits for. Export the data before any restart." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="revision_refused"}', labels: { cause: "The revision cannot run", remedy: "Give the node what its log asks for, or cancel the change." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="disk_full"}', labels: { cause: "Writes are refused for lack of disk space", remedy: "Enlarge the disk, or delete keys or other programs' files. Keep the store's files." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="replicas_differ"}', labels: { cause: "The replicas differ", remedy: "Keep every data directory, and follow docs/operating/comparison.md." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="entries_conflict"}', labels: { cause: "Committed entries contradict a peer's", remedy: "Stop the clients, copy every data directory, and follow \"Conflicting histories\" in docs/operating/recovery.md." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="frozen"}', labels: { cause: "Frozen for an upgrade", remedy: "Finish or undo the upgrade as docs/plugins/changing.md describes." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="certificate_expired"}', labels: { cause: "A certificate has expired", remedy: "Renew the certificate, and reload the node." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="certificate_expiring"}', labels: { cause: "A certificate has less than 21 days left", remedy: "Renew the certificate, and reload the node." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="quota_full"}', labels: { cause: "Writes are refused at the memory quota", remedy: "Delete keys, or raise [resp] memory_quota." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="quota_near"}', labels: { cause: "Over 90 percent of the memory quota is used", remedy: "Delete keys, or raise [resp] memory_quota." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="member_missing"}', labels: { cause: "A member is missing", remedy: "Bring the missing member back before you stop another. If it runs, follow its own reason. Replace it only if its disk is lost. If a change was abandoned, apply the file again." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="change_unfinished"}', labels: { cause: "A change is unfinished", remedy: "While the change runs, keep every node running. If it was abandoned, apply a corrected file." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="snapshots_differ"}', labels: { cause: "The snapshots differ", remedy: "Check that the plugin is deterministic; see docs/operating/comparison.md." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="backup_late"}', labels: { cause: "The backup is overdue", remedy: "Check the backup's disk and the node's log." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="clients_refused"}', labels: { cause: "New clients are refused", remedy: "Close idle connections, or raise [resp] clients_max and the limit on open files." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="plugin_not_applied"}', labels: { cause: "A changed plugin awaits an apply", remedy: "Run parley plan and parley apply, or put the running build back into the plugin folder." } }
+      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="builds_differ"}', labels: { cause: "The builds of a plugin differ", remedy: "Copy one build of the plugin to every host, and run parley apply. If the object has no quorum, first follow the log of a node." } }
+      # No node exports these conditions. While all targets are ready, a node that is not scraped may
+      # serve an object. So may a ready node of 0.3.0, which lacks parley_serves.
       - record: instance:parley_condition:remedy
-        expr: 1 - (up{job="parley"} == 0)
-        labels: { condition: "node_silent", effect: degraded, remedy: "Start the node or repair the network. If it is lost for good, follow docs/runbooks/replace-node.md." }
+        expr: >-
+          1 - (max by (job, deployment, namespace, service, exported_instance) (parley_serves or parley_has_quorum{exported_instance!~".*#.*"}) == 0
+          and on (job, deployment, namespace, service) (up unless parley_ready == 1)
+          unless on (job, deployment, namespace, service) (parley_ready == 1 unless ignoring (exported_instance) parley_serves)
+          or 0 * max by (job, deployment, namespace, service) (up{job="parley"} == 0 or parley_ready == 0)
+          unless on (job, deployment, namespace, service) (parley_serves or parley_has_quorum or parley_ready == 1))
+        labels: { condition: "not_served", effect: unavailable, cause: "Out of service", remedy: "Bring enough of its nodes back. Do not delete any data directory." }
+      # Service discovery drops the target of a deleted pod, so only its peers miss it.
+      - record: instance:parley_condition:remedy
+        expr: >-
+          1 - (up{job="parley"} == 0 or max by (job, deployment, namespace, service, instance)
+          (label_replace(min by (job, deployment, namespace, service, peer) (parley_peer_reachable), "instance", "$1", "peer", "(.*)")) == 0
+          unless on (job, deployment, namespace, service, instance) up)
+        labels: { condition: "node_silent", effect: degraded, cause: "No answer", remedy: "Start the node or repair the network. If it is lost for good, follow docs/runbooks/replace-node.md." }
       - record: instance:parley_condition:remedy
         expr: 1 - (parley_ready == 0) unless on (job, deployment, namespace, service, instance) parley_condition{effect="unready"}
-        labels: { condition: "node_unready", effect: degraded, remedy: "Read the node's reason and its log." }
+        labels: { condition: "node_unready", effect: degraded, cause: "Not ready", remedy: "Read the node's reason and its log." }
       - record: instance:parley_condition:remedy
         expr: max by (job, deployment, namespace, service, instance) (ALERTS{alertname="ParleyLinkCut"})
-        labels: { condition: "link_cut", effect: degraded, remedy: "Check the network, the firewalls and the keys of both nodes." }
+        labels: { condition: "link_cut", effect: degraded, cause: "No link to a peer", remedy: "Check the network, the firewalls and the keys of both nodes." }
       - record: instance:parley_condition:remedy
         expr: max by (job, deployment, namespace, service) (ALERTS{alertname="ParleyConfigurationDiffers"})
-        labels: { condition: "files_differ", effect: warning, remedy: "Give every host the current file, and reload." }
+        labels: { condition: "files_differ", effect: warning, cause: "The deployment files differ", remedy: "Give every host the current file, and reload." }
       - record: instance:parley_condition:remedy
         expr: sgn(count by (job, deployment, namespace, service) (count by (job, deployment, namespace, service, version) (parley_build_info)) > 1)
-        labels: { condition: "versions_differ", effect: warning, remedy: "Finish the upgrade, one node at a time." }
+        labels: { condition: "versions_differ", effect: warning, cause: "The releases differ", remedy: "Finish the upgrade, one node at a time." }
+
+      # The conditions without those that another one explains. A full disk is reported by every
+      # replica. Some critical alerts have no condition, but rule out the verdict "healthy".
+      - record: instance:parley_condition:cause
+        expr: >-
+          max by (job, deployment, namespace, service, instance, exported_instance, condition, effect, cause, remedy) (
+          (instance:parley_condition:remedy or ignoring (cause, remedy) parley_condition)
+          unless (instance:parley_condition:remedy{condition=~"no_quorum|no_progress|unconfirmed|member_missing"} and on (job, deployment, namespace, service)
+          instance:parley_condition:remedy{condition=~"node_silent|link_cut|disk_stalled|store_waiting"})
+          unless (instance:parley_condition:remedy{condition="quota_near"} and ignoring (condition, effect, cause, remedy) parley_condition{condition="quota_full"})
+          unless (instance:parley_condition:remedy{condition="disk_full"} and on (job, deployment, namespace, service, instance) parley_disk_full == 0
+          and on (job, deployment, namespace, service) parley_disk_full == 1))
+      - record: instance:parley_condition:cause
+        expr: >-
+          max by (job, deployment, namespace, service, instance, cause) (label_replace(
+          ALERTS{job="parley", severity="critical", alertstate="firing", alertname=~"Parley.+", alertname!~"Parley(Unavailable|MemoryQuotaExceeded|MetricsAbsent)"},
+          "cause", "$1 fires", "alertname", "(.*)")) unless on (job, deployment, namespace, service) instance:parley_condition:remedy{effect!="warning"}
+        labels: { effect: degraded, remedy: "Follow the alert's runbook." }
+      - record: instance:parley_condition:cause
+        expr: >-
+          group by (job, deployment, namespace, service) (up{job="parley"} unless (parley_ready == 1 and ignoring (exported_instance) parley_serves)
+          or max by (job, deployment, namespace, service, exported_instance) (parley_serves) == 0
+          or count without (peer) (parley_peer_reachable) >= on (job, deployment, namespace, service) group_left () count by (job, deployment, namespace, service) (up{job="parley"}))
+          unless on (job, deployment, namespace, service) instance:parley_condition:cause{effect=~"unavailable|unready|degraded"}
+        labels: { effect: unknown, cause: "Some nodes or objects do not report their state", remedy: "Run parley status. Scrape every node, and upgrade those of 0.3.0." }
+      # The causes, with the worst of their effects as the label `state`.
+      - record: instance:parley_condition:verdict
+        expr: >-
+          label_replace(instance:parley_condition:cause and on (job, deployment, namespace, service) instance:parley_condition:cause{effect="unavailable"}, "state", "unavailable", "", "")
+          or on (job, deployment, namespace, service) label_replace(instance:parley_condition:cause and on (job, deployment, namespace, service) instance:parley_condition:cause{effect=~"unready|degraded"}, "state", "degraded", "", "")
+          or on (job, deployment, namespace, service) label_replace(instance:parley_condition:cause and on (job, deployment, namespace, service) instance:parley_condition:cause{effect="unknown"}, "state", "unknown", "", "")
+          or on (job, deployment, namespace, service) label_replace(instance:parley_condition:cause or on (job, deployment, namespace, service) min by (job, deployment, namespace, service) (parley_ready) == 1, "state", "healthy", "", "")
+      # Rates still include an outage for five minutes, but must not notify once it is over.
+      - record: job:parley_outage:ended
+        expr: >-
+          group by (job, deployment, namespace, service) (last_over_time(ALERTS{alertname="ParleyUnavailable", alertstate="firing"}[6m]))
+          unless on (job, deployment, namespace, service) instance:parley_condition:remedy{condition="not_served"}
 
   # An alert on parley_condition also reads older metrics after `or`, because nodes of 0.3.0 export
   # no conditions. Both sides must have the same labels, or the alert fires twice.
   - name: parley_node_alerts
+    interval: 5s
     rules:
+      # It starts before the alerts that it inhibits in inhibition.yml, and ends after them.
+      - alert: ParleyUnavailable
+        expr: >-
+          max by (job, deployment, namespace, service, exported_instance) (instance:parley_condition:remedy{condition="not_served"}
+          or last_over_time(instance:parley_condition:remedy{condition="not_served"}[30s])
+          and on (job, deployment, namespace, service, exported_instance) ALERTS{alertname="ParleyUnavailable", alertstate="firing"})
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ or $labels.exported_instance $labels.deployment $labels.service `the deployment` }} is unavailable"
+          description: >-
+            {{ range printf `max by (cause, instance) (instance:parley_condition:cause{effect=~"degraded|unready", instance!="", job=%q, deployment=%q, namespace=%q, service=%q})`
+            $labels.job $labels.deployment $labels.namespace $labels.service | query | sortByLabel "instance" }}{{ .Labels.cause }}: {{ .Labels.instance }}.
+            {{ end }}Bring enough of its nodes back. Do not delete any data directory.
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleyunavailable"
+
       - alert: ParleyNodeDown
         expr: up{job="parley"} == 0
         for: 1m
@@ -363,10 +433,11 @@ groups:
 
       # Nodes are scraped at different moments, so their positions must not be subtracted. Where no
       # leader reports the lag, a node is compared with what the others had decided a minute ago.
+      # After a failover, two leaders report until the old one is scraped again.
       - alert: ParleyNodeBehind
         expr: >-
           max by (job, deployment, namespace, service, instance, exported_instance)
-          (label_replace(parley_follower_lag_entries, "instance", "$1", "peer", "(.*)")) > 1000
+          (label_replace(max without (instance) (parley_follower_lag_entries), "instance", "$1", "peer", "(.*)")) > 1000
           or (job:parley_decided_position:max offset 1m - on (job, deployment, namespace, service, exported_instance)
           group_right () parley_decided_position > 1000
           unless on (job, deployment, namespace, service, exported_instance) parley_is_leader)
@@ -380,8 +451,9 @@ groups:
       - alert: ParleyRequestsExpire
         # The engine ends most calls itself, before their request expires.
         expr: >-
-          rate(parley_requests_expired_total[5m]) > 0
-          or sum without (exported_instance) (rate(parley_engine_timed_out_total[5m])) > 0
+          (rate(parley_requests_expired_total[5m]) > 0
+          or sum without (exported_instance) (rate(parley_engine_timed_out_total[5m])) > 0)
+          unless on (job, deployment, namespace, service) job:parley_outage:ended
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -427,7 +499,7 @@ groups:
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleystepsslow"
 
       - alert: ParleyLinkDrops
-        expr: instance:parley_link_drops:rate > 0
+        expr: instance:parley_link_drops:rate > 0 unless on (job, deployment, namespace, service) job:parley_outage:ended
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -550,7 +622,7 @@ groups:
       - alert: ParleyConditionPersists
         expr: >-
           max by (job, deployment, namespace, service, exported_instance, condition, remedy) (instance:parley_condition:remedy{effect!="unready",
-          condition!~"node_silent|node_unready|store_damaged|revision_refused|disk_full|replicas_differ|entries_conflict|frozen",
+          condition!~"not_served|node_silent|node_unready|store_damaged|revision_refused|disk_full|replicas_differ|entries_conflict|frozen",
           condition!~"certificate_expired|quota_full|link_cut|member_missing|files_differ|quota_near|snapshots_differ|certificate_expiring|backup_late"})
         for: 1h
         labels: { severity: warning }

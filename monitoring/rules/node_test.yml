@@ -85,6 +85,7 @@ tests:
     input_series:
       - { series: 'parley_is_leader{job="parley", instance="r1", exported_instance="kv"}', values: "1x20" }
       - { series: 'parley_follower_lag_entries{job="parley", instance="r1", exported_instance="kv", peer="r2"}', values: "16x20" }
+      - { series: 'parley_follower_lag_entries{job="parley", instance="r4", exported_instance="kv", peer="r2"}', values: "0 stale" }  # A former leader.
       - { series: 'parley_follower_lag_entries{job="parley", instance="r1", exported_instance="kv", peer="r3"}', values: "2000x20" }
       - { series: 'parley_decided_position{job="parley", instance="r1", exported_instance="kv"}', values: "2958+60000x20" }
       - { series: 'parley_decided_position{job="parley", instance="r2", exported_instance="kv"}', values: "0+60000x20" }
@@ -540,4 +541,5 @@ tests:
           - { labels: '{alertname="ParleyRevisionRefused",deployment="blue"}', value: 1 }
           - { labels: '{alertname="ParleyRedisCertificateExpiring",deployment="blue"}', value: 1 }
           - { labels: '{alertname="ParleyNodeDown",deployment="green"}', value: 1 }
+          - { labels: '{alertname="ParleyUnavailable",deployment="green"}', value: 1 }
           - { labels: '{alertname="ParleyMetricsAbsent",deployment="gone"}', value: 1 }

@@ -207,12 +207,15 @@ ensure_promtool() {
   if [[ -z $(installed_packages promtool) ]]; then disable_service prometheus; fi
 }
 
-# The tests compare Parley's replies with those of Redis.
-ensure_redis_server() {
-  if command -v redis-server >/dev/null; then return; fi
-  ensure_packages_quietly redis-server
-  disable_service redis-server
+# ensure_service NAME: for a package whose command and service have its name. Starts nothing.
+ensure_service() {
+  if command -v "$1" >/dev/null; then return; fi
+  ensure_packages_quietly "$1"
+  disable_service "$1"
 }
+
+# The tests compare Parley's replies with those of Redis.
+ensure_redis_server() { ensure_service redis-server; }
 
 # Debian has neither Redis 8 nor Valkey 9. Without micromamba, the tests that need them are skipped.
 ensure_current_servers() {

@@ -3,7 +3,7 @@
 #
 # `./dev check-release`: the checks that a release needs in addition to CI. Sourced by `dev`.
 
-readonly release_stages=(sanitizers packages benchmarks backends upgrade distribution)
+readonly release_stages=(sanitizers packages benchmarks backends monitoring upgrade distribution)
 declare -rA release_commits=([0.2.0]=e11019e1 [0.3.0]=5099df82)
 
 # The tests in tests/packaging would skip themselves, which must not pass for a release check.
@@ -63,6 +63,13 @@ verb_check_release() {
         ensure_packages python3
         verb_build parley every_plugin
         stage python3 -B tests/compatibility/backends.py --write
+        ;;
+      monitoring)
+        ensure_service prometheus
+        ensure_service prometheus-alertmanager
+        ensure_browser
+        verb_build
+        stage env PARLEY_BROWSER_TEST=incidents_test.cjs tests/e2e/dashboard/run.sh build
         ;;
       upgrade) check_upgrades ;;
       distribution)

@@ -10,6 +10,7 @@
 #include "apps/control/repair/store_checks.h"
 #include "apps/control/revision/revision_control.h"
 #include "apps/control/status/status_reporter.h"
+#include "apps/control/status/summary.h"
 #include "apps/host/storage/stores.h"
 
 namespace parley {
@@ -57,6 +58,21 @@ void add_health_metrics(MetricsText& out, NodeHealth& health, const NodeEnvironm
     if (watched.replica == nullptr) continue;
     out.counter("parley_leader_changes_total", "Leaders seen, re-elected ones included.",
                 {{"instance", watched.route->name}}, static_cast<double>(watched.leader_changes));
+  }
+}
+
+/// Covers the instances that the node does not host too, so that the loss of all their hosts shows.
+void add_serving_metrics(MetricsText& out, NodeControl& control) {
+  const dashboard::ClusterStatus alone = control.status().cluster_status(
+      PrincipalSet{control.environment().self()},
+      [&](PrincipalId) { return dashboard::answered_with(control.status().report()); });
+  for (const InstanceRoute& route : control.environment().tables().instances) {
+    if (route.hosts.empty() || dashboard::InstanceStatus{route.name}.is_spare()) continue;
+    const bool serves = std::ranges::any_of(alone.instances, [&](const auto& instance) {
+      return instance.name == route.name && instance.available;
+    });
+    out.gauge("parley_serves", "1 while this node can serve the object or program.",
+              {{"instance", route.name}}, serves ? 1 : 0);
   }
 }
 
@@ -206,6 +222,7 @@ void add_control_metrics(MetricsText& out, NodeControl& control, const Stores& s
               {{"condition", each.name}, {"effect", each.effect}, {"instance", each.instance}}, 1);
   }
   add_health_metrics(out, control.health(), control.environment());
+  add_serving_metrics(out, control);
   add_recovery_metrics(out, control, stores);
   add_freeze_metrics(out, control);
   add_comparison_metrics(out, control.divergence(), control.environment().service());

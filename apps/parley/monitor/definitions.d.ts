@@ -20,11 +20,18 @@ export interface PanelDefinition {
   targets?: { expr: string; legendFormat: string }[];
 }
 
+/** A kind of event. Each sample of its query is one event. */
+export interface Annotation { name: string; expr: string; titleFormat: string; iconColor: string }
+export interface Marks { name: string; color: string; events: { time: number; text: string }[] }
+
 /** The file dashboards.json. */
 export interface Definitions {
   deployment: string;
   prometheus: string;
-  dashboards: { title: string; grafana: { panels: PanelDefinition[] } }[];
+  dashboards: {
+    title: string;
+    grafana: { panels: PanelDefinition[]; annotations: { list: Annotation[] } };
+  }[];
 }
 
 export type Labels = Record<string, string>;
@@ -32,6 +39,7 @@ export type Labels = Record<string, string>;
 export type Sample = [number, string];
 export interface Series { metric: Labels; value?: Sample; values?: Sample[] }
 export interface Alert { state: 'pending' | 'firing'; labels: Labels; annotations: Labels }
+export interface Rule { name: string; lastError?: string; alerts?: Alert[] }
 
 /** What the user has chosen. The selectors are lists of label matchers. */
 export interface View {
@@ -40,4 +48,5 @@ export interface View {
   start: number;
   end: number;
   step: number;
+  rateSeconds: number;
 }

@@ -143,6 +143,7 @@ Result<MonitoringFiles> monitoring_files(const OpenedDeployment& opened,
   if (!targets) return targets.error();
   files.contents = {
       {"prometheus.yml", std::string{shipped_monitoring_file("prometheus.yml")}},
+      {"inhibition.yml", std::string{shipped_monitoring_file("inhibition.yml")}},
       {"targets.json", *targets},
       {"rules/node.yml", alert_rules(options.runbook_url)},
       {"grafana/provisioning/datasources/parley.yml", grafana_data_source(options.prometheus_url)},

@@ -9,7 +9,7 @@
 namespace parley {
 
 struct PanelQuery {
-  std::string expression;  ///< PromQL. `$job` stands for the name of the scrape job.
+  std::string expression;  ///< PromQL, with Grafana's variables `$job` and `$__rate_interval`.
   std::string legend;
 };
 

@@ -70,7 +70,8 @@ class InstancePanels {
     for (const NoteDeclaration* note : notes) {
       panel.description += fmt::format("\n\n{}: {}", note->name, note->help);
       panel.queries.push_back(
-          {fmt::format("sum(rate(parley_{}_total{{{}}}[1m]))", note->name, matchers_), note->name});
+          {fmt::format("sum(rate(parley_{}_total{{{}}}[$__rate_interval]))", note->name, matchers_),
+           note->name});
     }
     return panel;
   }
@@ -111,7 +112,8 @@ class InstancePanels {
 
  private:
   std::string rate_by(const char* labels, const char* metric, const std::string& more = {}) const {
-    return fmt::format("sum by ({}) (rate({}{{{}{}}}[1m]))", labels, metric, matchers_, more);
+    return fmt::format("sum by ({}) (rate({}{{{}{}}}[$__rate_interval]))", labels, metric,
+                       matchers_, more);
   }
 
   std::string matchers_;

@@ -97,14 +97,20 @@ class Cluster {
     return `http://127.0.0.1:${port}`;
   }
 
-  /** Starts Prometheus as its administrator would, from the files of `parley monitor config`. */
-  async ownPrometheus() {
-    const address = `127.0.0.1:${(await freePorts(1))[0]}`;
+  /** Runs `parley monitor config`, and returns its folder. */
+  async monitoringFiles() {
     const out = path.join(this.folder, 'monitor');
     await once(this.spawn(path.join(parley, '../parley'),
       ['monitor', 'config', this.file, '--out', out]), 'exit');
-    this.spawn('prometheus', [`--config.file=${out}/prometheus.yml`,
-      `--storage.tsdb.path=${out}/data`, `--web.listen-address=${address}`]);
+    return out;
+  }
+
+  /** Starts Prometheus as its administrator would. @param {string} [file] Its configuration. */
+  async ownPrometheus(file) {
+    const config = file ?? `${await this.monitoringFiles()}/prometheus.yml`;
+    const address = `127.0.0.1:${(await freePorts(1))[0]}`;
+    this.spawn('prometheus', [`--config.file=${config}`, `--storage.tsdb.path=${config}.data`,
+      `--web.listen-address=${address}`]);
     return `http://${address}`;
   }
 
@@ -127,4 +133,4 @@ class Cluster {
   }
 }
 
-module.exports = { Cluster };
+module.exports = { Cluster, freePorts };

@@ -6,74 +6,15 @@ const assert = require('node:assert/strict');
 const { execFileSync } = require('node:child_process');
 const fs = require('node:fs');
 const path = require('node:path');
-const { after, before, test } = require('node:test');
-const { chromium } = require('playwright-core');
+const { test } = require('node:test');
+const { checkLayouts, open, shows } = require('./browser.cjs');
 const { Cluster } = require('./cluster.cjs');
 
-/** @import { Browser, Page } from 'playwright-core' */
+/** @import { Page } from 'playwright-core' */
 /** @import { ClusterStatus } from '../../../apps/host/dashboard/status' */
 
 const replicas = ['r1', 'r2', 'r3'];
-const wide = { width: 1280, height: 800 };
 const hostile = '<img src=x onerror=alert(1)><b>&amp;';
-
-/** @type {Browser} */
-let browser;
-before(async () => {
-  browser = await chromium.launch({ executablePath: process.env['PARLEY_CHROMIUM'] });
-});
-after(() => browser.close());
-
-/**
- * Opens a page once its node listens. The test fails if a script throws or breaks the policy.
- * @param {import('node:test').TestContext} context @param {string} url
- * @param {(page: Page) => Promise<unknown>} [prepare]
- */
-async function open(context, url, prepare) {
-  const page = await browser.newPage({ viewport: wide });
-  page.setDefaultTimeout(90_000);
-  /** @type {string[]} */
-  const faults = [];
-  page.on('pageerror', (error) => faults.push(error.message));
-  page.on('console', (message) => {
-    if (message.type() === 'error' && !message.text().includes('net::ERR_')) {
-      faults.push(message.text());
-    }
-  });
-  context.after(async () => {
-    await page.close();
-    assert.deepEqual(faults, []);
-  });
-  for (let tries = 0; tries < 900 && !await fetch(url).then(() => true, () => false); ++tries) {
-    await page.waitForTimeout(100);
-  }
-  await prepare?.(page);
-  await page.goto(url);
-  return page;
-}
-
-/** @param {Page} page @param {string} selector @param {string | RegExp} text */
-function shows(page, selector, text) {
-  return page.locator(selector).filter({ hasText: text }).first().waitFor();
-}
-
-/**
- * Checks both colour schemes and a narrow window, and saves pictures if that was asked for.
- * @param {Page} page @param {string} name
- */
-async function checkLayouts(page, name) {
-  const folder = process.env['PARLEY_SCREENSHOTS'];
-  const backgrounds = new Set();
-  for (const layout of /** @type {const} */ (['dark', 'narrow', 'light'])) {
-    await page.emulateMedia({ colorScheme: layout === 'dark' ? 'dark' : 'light' });
-    await page.setViewportSize(layout === 'narrow' ? { width: 380, height: 800 } : wide);
-    await page.waitForFunction(() => document.documentElement.scrollWidth <= window.innerWidth);
-    backgrounds.add(await page.evaluate(() => getComputedStyle(document.body).backgroundColor));
-    if (!folder) continue;
-    await page.screenshot({ path: path.join(folder, `${name}_${layout}.png`), fullPage: true });
-  }
-  assert.equal(backgrounds.size, 2);
-}
 
 /** Waits until a chart has a line above zero. @param {Page} page @param {number} position */
 function hasLine(page, position) {
@@ -223,11 +164,13 @@ test('the Prometheus dashboards show an outage', async (context) => {
     ['-p', cluster.port('r1', 'resp'), '-r', '-1', '-i', '0.02', 'incr', 'n']);
   await shows(page, '.timeseries', /Commands by name.*incr [\d.]+\/s/i);
   await shows(page, '.stat.good', /Failures tolerated1/);
+  await shows(page, '#health .good', 'Healthy');
   cluster.signal('r3', 'SIGKILL');
   await shows(page, '.stat.warn', /Failures tolerated0/);
   await shows(page, '.stat.bad', /Nodes not ready1 of 3/);
   await shows(page, '.table tr', /node_silent.*r3Start the node/);
   await shows(page, '.timeseries', /Free disk.*r2 [\d.,]+ .iBr3 –$/);
+  await shows(page, '#health', /^Degraded No answer: r3.Remedy: Start the node/);
   const link = page.locator('.banner').filter({ hasText: 'r3 is not responding' }).locator('a');
   assert.equal(await link.getAttribute('href'), 'runbooks/alerts.html#parleynodedown');
   await checkLayouts(page, 'prometheus');
@@ -254,6 +197,7 @@ test('an existing Prometheus shows a cut link, a slow disk and a full quota', as
       await blank.waitForTimeout(100);
     }
   });
+  await page.click('#alert-summary');
   await shows(page, '.banner', /ParleyLinkCut.*r2 cannot reach r3/);
   fs.writeFileSync(path.join(cluster.folder, 'data/r1/faulty/faults'), 'sync_delay = 80\n');
   const load = setInterval(() => cluster.spawn('redis-cli', ['-p', cluster.port('r1', 'resp'),
@@ -269,6 +213,7 @@ test('an existing Prometheus shows a cut link, a slow disk and a full quota', as
   await shows(page, '.timeseries', /Unanswered pings.*r2 to r1 0r2 to r3 1/);
   await shows(page, '.stat.warn', /Failures tolerated0/);
   await shows(page, '.table', `127.0.0.1:${cluster.port('r3', 'resp')}`);
+  await shows(page, '#health', /^Degraded.*No link to a peer: r2, r3/);
   await checkLayouts(page, 'faults');
   await page.goto(cluster.url('r1'));
   await shows(page, '#health', /Degraded.*No working link between r2 and r3/);

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Runs dashboard_test.cjs, or exits with 77 if a tool is missing. With PARLEY_SCREENSHOTS=FOLDER,
-# the test saves pictures of the pages there.
+# the test saves pictures of the pages there. PARLEY_BROWSER_TEST names another test of this folder.
 # Usage: run.sh BUILD_FOLDER [NODE_OPTION...]
 set -euo pipefail
 
@@ -15,4 +15,5 @@ if ! PARLEY_CHROMIUM=$(command -v chromium) || ! command -v node >/dev/null ||
   exit 77
 fi
 export PARLEY_CHROMIUM
-exec node --test-reporter=spec "$@" "$(dirname "${BASH_SOURCE[0]}")/dashboard_test.cjs"
+test=${PARLEY_BROWSER_TEST:-dashboard_test.cjs}
+exec node --test-reporter=spec "$@" "$(dirname "${BASH_SOURCE[0]}")/$test"

@@ -65,13 +65,13 @@ class AlertsTest : public testing::Test {
   }
 
  private:
-  /// Returns the file. Its windows are longer than the panels', so that they hold several scrapes.
+  /// Returns the file. A rate covers four scrapes, as in Grafana.
   static std::string write_panels_as_rules(const WatchedCluster& cluster) {
     nlohmann::json dashboard =
         nlohmann::json::parse(std::ifstream{source_root() + "/monitoring/dashboards/parley.json"});
     const std::filesystem::path file = cluster.folder() / "panels.yml";
     const std::regex job{R"(\$job)"};
-    const std::regex window{R"(\[1m\])"};
+    const std::regex window{R"(\[\$__rate_interval\])"};
     std::ofstream out{file};
     out << "groups:\n- name: panels\n  rules:\n";
     std::size_t count = 0;
@@ -153,7 +153,7 @@ TEST_F(AlertsTest, AnOutageWithOpenConnections) {
     scrape(cluster, {"r1"}, 1);
   }
   expect_firing(cluster, {"ParleyNoLeader", "ParleyNodeDown", "ParleyNodeNotReady",
-                          "ParleyRequestsExpire", "ParleyTooFewMembers"});
+                          "ParleyRequestsExpire", "ParleyTooFewMembers", "ParleyUnavailable"});
 }
 
 TEST_F(AlertsTest, AnOutageOfABackendWithoutALeader) {
@@ -161,8 +161,8 @@ TEST_F(AlertsTest, AnOutageOfABackendWithoutALeader) {
   cluster.start("r1");
   ASSERT_TRUE(cluster.is_unready("r1", "waiting for peers to confirm"));
   scrape(cluster, {"r1"});
-  expect_firing(cluster,
-                {"ParleyNoQuorum", "ParleyNodeDown", "ParleyNodeNotReady", "ParleyTooFewMembers"});
+  expect_firing(cluster, {"ParleyNoQuorum", "ParleyNodeDown", "ParleyNodeNotReady",
+                          "ParleyTooFewMembers", "ParleyUnavailable"});
 }
 
 TEST_F(AlertsTest, AHandoverAndThenAnOutage) {

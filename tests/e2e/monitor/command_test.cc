@@ -72,9 +72,7 @@ TEST_F(MonitorCommandTest, EveryAlertLinksToACompleteRunbookEntry) {
     const std::size_t heading = page.find(" id=\"" + url[2].str() + "\">" + name + "<");
     ASSERT_NE(heading, std::string::npos) << name << " has no entry in " << url[1];
     const std::string entry = page.substr(heading, page.find("<h", heading) - heading);
-    for (const char* part : {"Meaning.", "Impact.", "Diagnosis.", "Action."}) {
-      EXPECT_THAT(entry, HasSubstr(part)) << name;
-    }
+    EXPECT_THAT(entry, testing::ContainsRegex(">Symptom.*>Action.*>Diagnosis")) << name;
   }
   EXPECT_GE(alerts, 30u);
 }
@@ -85,8 +83,8 @@ TEST_F(MonitorCommandTest, AProgramsDashboardNamesTheRolesAndTransitionsOfItsSou
   EXPECT_THAT(contents(file), HasSubstr("\"Role Node\""));
   EXPECT_THAT(contents(file), HasSubstr("Send|Repeat|Prepare|Join|Deliver"));
   // The panel of unready nodes must stay right when the cluster grows, so it has no fixed size.
-  EXPECT_EQ(json_in(path("out/grafana/dashboards/parley.json"))["panels"][0],
-            json_in(source_root() + "/monitoring/dashboards/parley.json")["panels"][0]);
+  EXPECT_EQ(json_in(path("out/grafana/dashboards/parley.json"))["panels"][1],
+            json_in(source_root() + "/monitoring/dashboards/parley.json")["panels"][1]);
   // The next run removes the dashboard of a program that is gone, and keeps the user's.
   std::ofstream{path("out/grafana/dashboards/mine.json")} << "{}";
   ASSERT_EQ(config(shipped("kv")).status, 0);

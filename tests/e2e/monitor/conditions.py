@@ -9,8 +9,6 @@ ROOT = Path(__file__).resolve().parents[3]
 STRING = r'"((?:[^"\\]|\\.)*)"'
 GENERIC_ALERT = "ParleyConditionPersists"
 REMEDY_LOOKUPS = (".remedy }}", "*unready_remedies")
-# Prometheus does not derive it: every node of such an object is down or unready.
-UNRECORDED = {"not_served"}
 
 
 def source_conditions() -> dict[str, tuple[str, str]]:
@@ -34,17 +32,19 @@ def problems() -> Iterator[str]:
     manual = (ROOT / "docs/operating/health.md").read_text()
     rows = dict(re.findall(r"^\| `(\w+)` \|(.*)", manual, re.MULTILINE))
     alerts = dict(re.findall(r"- alert: (\w+)(.*?)runbook_url", rules, re.DOTALL))
-    records = re.findall(r"(.*)remedy: " + STRING, rules)
+    records = re.findall(r"(.*cause: .*)remedy: " + STRING, rules)
     remedies = {name: remedy for line, remedy in records for name in names_in(line)}
     for name in sorted((names_in(rules) | rows.keys()) - conditions.keys()):
         yield f"{name} is in node.yml or health.md, but not in the source"
+    inhibition = (ROOT / "monitoring/inhibition.yml").read_text()
+    for names in re.findall(r'"Parley\(?([\w|]+)', inhibition):
+        for name in sorted({f"Parley{each}" for each in names.split("|")} - alerts.keys()):
+            yield f"{name} is in inhibition.yml, but is not an alert"
     for name, (effect, remedy) in conditions.items():
         if name not in rows:
             yield f"health.md lacks {name}"
-        if name in UNRECORDED:
-            continue
         if remedies.get(name) != remedy:
-            yield f"node.yml must record {name} with the remedy: {remedy}"
+            yield f"node.yml must record {name} with a cause and the remedy: {remedy}"
         listed = re.findall(r"Parley[A-Z]\w+", rows.get(name, ""))
         if effect == "unready":
             listed = [alert for alert, text in alerts.items() if name in names_in(text)]

@@ -5,10 +5,10 @@
 #include <cmath>
 #include <csignal>
 #include <map>
-#include <regex>
 #include <set>
 #include <thread>
 
+#include "apps/parley/monitor/replace_each.h"
 #include "tests/e2e/monitor/monitor_fixture.h"
 
 namespace parley::e2e::panels_test {
@@ -136,7 +136,8 @@ class PanelsTest : public MonitorTest {
       EXPECT_FALSE(panel["targets"].empty()) << panel["title"];
       for (const nlohmann::json& target : panel["targets"]) {
         const std::string expression =
-            std::regex_replace(target["expr"].get<std::string>(), std::regex{"\\$job"}, "parley");
+            replace_each(replace_each(target["expr"].get<std::string>(), "$job", "parley"),
+                         "$__rate_interval", "1m");
         ASSERT_TRUE(has_data(expression)) << dashboard << panel["title"] << ": " << expression;
         ++queries;
       }
@@ -212,6 +213,7 @@ TEST_F(PanelsTest, EveryPanelHasDataUnderLoad) {
   for (const char* expression :
        {R"(parley_program_firings_total{transition="Deliver"}
            == ignoring (transition) parley_stable_broadcast_deliver_total > 0)",
+        R"(instance:parley_condition:verdict{state="healthy"})",
         R"(parley_program_firings_total{transition="Mourn"} == 0)",
         R"(parley_program_waiting_seconds_sum{exported_instance="orders"} > 0)",
         R"(parley_program_known_records{exported_instance="orders"} > 0)",

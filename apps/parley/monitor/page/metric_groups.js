@@ -8,7 +8,7 @@
 /** @param {string} name @param {{ type: string, help: string }} about @returns {PanelDefinition} */
 function panelOf(name, { type, help }) {
   const unit = name.includes('_bytes') ? 'bytes' : /(?<!stamp)_seconds$/.test(name) ? 's' : 'short';
-  const rate = (/** @type {string} */ metric) => `rate(${metric}{job="$job"}[1m])`;
+  const rate = (/** @type {string} */ metric) => `rate(${metric}{job="$job"}[$__rate_interval])`;
   /** @type {Record<string, [string, string, string]>} */
   const forms = {
     counter: [name, rate(name), unit === 'bytes' ? 'Bps' : 'ops'],

@@ -1,8 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The dashboards' page. The choices are kept in the URL, so that a view can be shared.
-import { badge, byId, element, show } from './elements.js';
-import { clockTime, nameList } from './format.js';
+import { byId, show } from './elements.js';
+import { clockTime } from './format.js';
+import { banner, showAlerts, verdictBanner } from './health.js';
+import { findMarks, marksLegend } from './marks.js';
 import { metricGroups } from './metric_groups.js';
 import { Panel } from './panel.js';
 import { Prometheus } from './prometheus.js';
@@ -41,44 +43,24 @@ function deploymentOf(labels) {
   return deploymentLabels.flatMap((name) => labels[name] ?? []).join('/') || definitions.deployment;
 }
 
-/** @param {string} tone @param {string} title @param {...(Node | string)} rest */
-function banner(tone, title, ...rest) {
-  return element('div', `banner ${tone}`, element('strong', '', title), ...rest);
-}
-
-/** @param {string} name @param {Alert[]} alerts Of one rule. */
-function alertBanner(name, alerts) {
-  const firing = alerts.filter(({ state }) => state === 'firing');
-  const shown = firing.length > 0 ? firing : alerts;
-  const tone = firing.some(({ labels }) => labels['severity'] === 'critical') ? 'bad' : 'warn';
-  const link = element('a', '', 'Runbook');
-  link.href = shown[0]?.annotations['runbook_url']?.match(/runbooks\/[\w.#-]+$/)?.[0] ??
-    'runbooks/alerts.html';
-  const summaries = shown.map(({ annotations }) => annotations['summary'] ?? '').sort();
-  return banner(tone, name, badge('plain', firing.length > 0 ? 'firing' : 'pending'),
-    ` ${nameList(summaries, 6)}`, link);
-}
-
-/** @param {string} deployment @param {Map<string, Labels>} scraped */
-async function healthBanners(deployment, scraped) {
-  if (scraped.size === 0) return [banner('warn', 'No data', 'The job "parley" has no samples.')];
+/** @param {string} deployment @param {Map<string, Labels>} scraped @param {string} selector */
+async function showHealth(deployment, scraped, selector) {
   const rules = await prometheus.rules();
-  if (rules.length === 0) return [banner('warn', 'No alert rules', 'Load rules/node.yml.')];
-  const fires = (/** @type {Alert[]} */ all) => Number(all.some(({ state }) => state === 'firing'));
-  rules.sort((a, b) => fires(b.alerts) - fires(a.alerts));
-  const banners = rules.flatMap(({ name, alerts }) => {
-    // A deployment without targets is not in the menu, so its alerts are always shown.
-    const own = alerts.filter(({ labels }) => deploymentOf(labels) === deployment ||
-      !scraped.has(deploymentOf(labels)));
-    return own.length === 0 ? [] : [alertBanner(name, own)];
-  });
-  return banners.length > 0 ? banners : [banner('plain', 'No alerts', 'None is pending or fires.')];
+  const verdict = await prometheus.current(`instance:parley_condition:verdict{${selector}}`);
+  const rows = verdict.map(({ metric }) => metric);
+  show('health', verdictBanner(rows, rules, scraped.has(deployment)));
+  // A deployment without targets is not in the menu, so its alerts are always shown.
+  const isShown = (/** @type {Alert} */ { labels }) => deploymentOf(labels) === deployment ||
+    !scraped.has(deploymentOf(labels));
+  showAlerts(rules.map(({ name, alerts = [] }) => ({ name, alerts: alerts.filter(isShown) })));
 }
 
 async function chooseDashboard() {
   const all = new Map(definitions.dashboards.map(({ title, grafana }) => [title, grafana.panels]));
   for (const [title, group] of await metricGroups(prometheus)) all.set(title, group);
-  const wanted = all.get(choose('dashboard', [...all.keys()])) ?? [];
+  // This page shows the verdict above every dashboard.
+  const wanted = (all.get(choose('dashboard', [...all.keys()])) ?? [])
+    .filter(({ title, type }) => type !== 'table' || title !== 'Verdict');
   if (JSON.stringify(wanted) === JSON.stringify(panels.map((one) => one.definition))) return;
   for (const { chart } of panels) chart?.destroy();
   panels = wanted.map((definition) => new Panel(definition));
@@ -88,7 +70,10 @@ async function chooseDashboard() {
 async function refresh() {
   const targets = await prometheus.current('up{job="parley"}');
   const deployments = new Map(targets.map(({ metric }) => [deploymentOf(metric), metric]));
-  const deployment = choose('deployment', [...deployments.keys()].sort(), definitions.deployment);
+  // If the chosen deployment loses its targets, another one's verdict must not take its place.
+  const names = new Set([...deployments.keys(), ...choices.getAll('deployment')]);
+  const deployment = choose('deployment', [...names].sort(), definitions.deployment);
+  if (deployment === definitions.deployment) choices.set('deployment', deployment);
   const cluster = ['job="parley"', ...deploymentLabels.map(
     (name) => `${name}=${JSON.stringify(deployments.get(deployment)?.[name] ?? '')}`)].join();
   const filters = [cluster];
@@ -102,11 +87,16 @@ async function refresh() {
   const seconds = ranges.get(choose('range', [...ranges.keys()])) ?? 0;
   const end = Math.floor(await prometheus.now());
   const step = seconds / 150;
-  const view = { cluster, filtered: filters.join(), start: end - seconds, end, step };
-  show('health', ...await healthBanners(deployment, deployments));
+  const scrape = await prometheus.scrapeInterval(cluster);
+  const rateSeconds = Math.max(60, 4 * scrape, step + scrape); // As in Grafana.
+  const view = { cluster, filtered: filters.join(), start: end - seconds, end, step, rateSeconds };
+  await showHealth(deployment, deployments, cluster);
+  const marks = await Promise.all((definitions.dashboards[0]?.grafana.annotations.list ?? [])
+    .map((annotation) => findMarks(prometheus, annotation, view)));
+  show('marks', ...marksLegend(marks));
   await chooseDashboard();
-  await Promise.all(panels.map(
-    (panel) => panel.update(prometheus, view).catch((error) => panel.showFailure(error, view))));
+  await Promise.all(panels.map((panel) =>
+    panel.update(prometheus, view, marks).catch((error) => panel.showFailure(error, view))));
   show('updated', `Updated ${clockTime(1000 * end)}`);
 }
 

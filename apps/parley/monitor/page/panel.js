@@ -3,9 +3,11 @@
 // Draws one panel of a Grafana dashboard. A series without a current sample shows no value.
 import { element, muted, seriesVariable, table, tableRow, themeColor } from './elements.js';
 import { absent, bytes, clockTime, count, duration, latency } from './format.js';
+import { drawMarks } from './marks.js';
+import { expand, seriesName } from './prometheus.js';
 
 /** @import { Chart, ChartOptions } from 'chart.js' */
-/** @import { Labels, PanelDefinition, View } from '../definitions' */
+/** @import { Labels, Marks, PanelDefinition, View } from '../definitions' */
 /** @import { Prometheus } from './prometheus.js' */
 
 /** @param {number} value */
@@ -23,14 +25,6 @@ const units = {
 };
 /** @type {Record<string, string>} */
 const tones = { green: 'good', orange: 'warn', red: 'bad' };
-const sharedLabels = ['__name__', 'job', 'deployment', 'namespace', 'service'];
-
-/** @param {string} pattern @param {Labels} labels */
-function seriesName(pattern, labels) {
-  return pattern.replace(/\{\{(\w+)\}\}/g, (_, name) => labels[name] ?? '') ||
-    Object.keys(labels).filter((name) => !sharedLabels.includes(name))
-      .map((name) => labels[name]).join(' ');
-}
 
 /** @param {(value: number) => string} format @param {View} view @returns {ChartOptions<'line'>} */
 function chartOptions(format, view) {
@@ -65,6 +59,8 @@ function chartOptions(format, view) {
 export class Panel {
   /** @type {Chart<'line', { x: number, y: number }[]> | undefined} */
   chart;
+  /** @type {Marks[]} */
+  marks = [];
   canvas = element('canvas', '');
   notice = element('p', '');
   legend = element('div', 'legend row scroll');
@@ -97,12 +93,13 @@ export class Panel {
     return (units[this.definition.fieldConfig?.defaults.unit ?? ''] ?? plain)(value);
   }
 
-  /** @param {Prometheus} prometheus @param {View} view */
-  async update(prometheus, view) {
+  /** @param {Prometheus} prometheus @param {View} view @param {Marks[]} marks */
+  async update(prometheus, view, marks) {
+    this.marks = marks;
     const { type, targets = [] } = this.definition;
     // The thresholds of a single figure are meant for the whole cluster.
     const selector = type === 'stat' ? view.cluster : view.filtered;
-    const scoped = (expr = '') => expr.replaceAll('job="$job"', () => selector);
+    const scoped = (expr = '') => expand(expr, selector, view);
     if (type === 'table') {
       this.showTable(await prometheus.current(scoped(targets[0]?.expr)));
       return;
@@ -163,7 +160,10 @@ export class Panel {
     this.notice.hidden = lines.length > 0 && window.Chart !== undefined;
     this.canvas.style.visibility = this.notice.hidden ? '' : 'hidden';
     if (window.Chart === undefined) return;
-    this.chart ??= new window.Chart(this.canvas, { type: 'line', data: { datasets: [] } });
+    this.chart ??= new window.Chart(this.canvas, {
+      type: 'line', data: { datasets: [] },
+      plugins: [{ id: 'marks', beforeDatasetsDraw: (chart) => drawMarks(chart, this.marks) }],
+    });
     const options = chartOptions((value) => this.format(value), view);
     if (this.definition.fieldConfig?.defaults.unit === 'percentunit') {
       Object.assign(options.scales?.['y'] ?? {}, { suggestedMax: 1, grace: 0 });

@@ -2,7 +2,22 @@
 //
 // A client of Prometheus's HTTP API.
 
-/** @import { Alert, Series, View } from '../definitions' */
+/** @import { Labels, Rule, Series, View } from '../definitions' */
+
+const sharedLabels = ['__name__', 'job', 'deployment', 'namespace', 'service'];
+
+/** @param {string} pattern @param {Labels} labels */
+export function seriesName(pattern, labels) {
+  return pattern.replace(/\{\{(\w+)\}\}/g, (_, name) => labels[name] ?? '') ||
+    Object.keys(labels).filter((name) => !sharedLabels.includes(name))
+      .map((name) => labels[name]).join(' ');
+}
+
+/** Sets Grafana's variables. @param {string} expr @param {string} selector @param {View} view */
+export function expand(expr, selector, view) {
+  return expr.replaceAll('$__rate_interval', `${view.rateSeconds}s`)
+    .replaceAll('$__interval', `${view.step}s`).replaceAll('job="$job"', () => selector);
+}
 
 export class Prometheus {
   /** @param {string} url */
@@ -35,6 +50,15 @@ export class Prometheus {
     return (await this.ask('query_range', { query, ...times })).result;
   }
 
+  /** The seconds between the last two scrapes, or 0 before the second. @param {string} selector */
+  async scrapeInterval(selector) {
+    // irate() divides by that time: the rise of a series, or its value if it has fallen.
+    const series = `scrape_duration_seconds{${selector}}`;
+    const [found] = await this.current(
+      `quantile(0.5, (idelta(${series}[10m]) > 0 or ${series}) / (irate(${series}[10m]) > 0))`);
+    return Math.round(Number(found?.value?.[1] ?? 0));
+  }
+
   /** @param {string} label @param {string} selector @returns {Promise<string[]>} */
   valuesOf(label, selector) {
     return this.ask(`label/${label}/values`, { 'match[]': `{${selector}}` });
@@ -45,10 +69,10 @@ export class Prometheus {
     return this.ask('metadata', {});
   }
 
-  /** Parley's alert rules. @returns {Promise<{ name: string, alerts: Alert[] }[]>} */
+  /** Parley's rules. @returns {Promise<Rule[]>} */
   async rules() {
-    /** @type {{ rules: { name: string, alerts: Alert[] }[] }[]} */
-    const groups = (await this.ask('rules', { type: 'alert' })).groups;
-    return groups.flatMap(({ rules }) => rules).filter(({ name }) => name.startsWith('Parley'));
+    /** @type {{ rules: Rule[] }[]} */
+    const groups = (await this.ask('rules', {})).groups;
+    return groups.flatMap(({ rules }) => rules).filter(({ name }) => /^Parley|:parley_/.test(name));
   }
 }

@@ -1,0 +1,85 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Checks the verdict of rules/node.yml with promtool. Each case is a deployment of one server."""
+import json
+import subprocess
+import sys
+import tempfile
+from pathlib import Path
+from typing import NamedTuple
+
+RULES = Path(__file__).resolve().parents[3] / "monitoring/rules/node.yml"
+KV = 'exported_instance="kv"'
+Node = list[tuple[str, str, str]]  # The name, labels and values of each series.
+
+
+class Case(NamedTuple):
+    nodes: list[Node]  # r1, r2 and so on.
+    state: str
+    causes: list[str]  # CONDITION@NODE
+
+
+def gauge(name: str, value: int, labels: str = "") -> Node:
+    return [(f"parley_{name}", labels, f"{value}x4")]
+
+
+def condition(name: str, effect: str) -> Node:
+    return gauge("condition", 1, f'condition="{name}",effect="{effect}",{KV}')
+
+
+UP = [("up", "", "1x4")]
+DOWN = [("up", "", "0x4")]
+READY = UP + gauge("ready", 1) + gauge("serves", 1, KV)
+IDLE = UP + gauge("ready", 1) + gauge("serves", 0, KV)
+UNREADY = UP + gauge("ready", 0) + gauge("serves", 0, KV)
+ALONE = UNREADY + condition("no_quorum", "unready")
+FULL = READY + condition("disk_full", "degraded")
+MISSES_R2 = READY + gauge("peer_reachable", 0, 'peer="r2"')
+OLD = UP + gauge("ready", 1) + gauge("has_quorum", 1, KV)
+CASES = {
+    "healthy": Case([READY, IDLE], "healthy", ["@"]),
+    "warning": Case([READY + condition("quota_near", "warning")], "healthy", ["quota_near@r1"]),
+    "one down": Case([MISSES_R2, DOWN], "degraded", ["node_silent@r2"]),
+    "deleted pod": Case([MISSES_R2], "degraded", ["node_silent@r2"]),
+    "cut link": Case([MISSES_R2, READY], "degraded", ["link_cut@r1"]),
+    "full disk": Case([FULL + gauge("disk_full", 0), FULL + gauge("disk_full", 1)],
+                      "degraded", ["disk_full@r2"]),
+    "new condition": Case([READY + condition("new", "degraded")], "degraded", ["new@r1"]),
+    "two decisions": Case([READY + [("parley_x_conflict_total", KV, "0+1x4")]],
+                          "degraded", ["@r1"]),
+    "no quorum": Case([ALONE, DOWN], "unavailable", ["not_served@", "node_silent@r2"]),
+    "unexplained": Case([ALONE], "unavailable", ["not_served@", "no_quorum@r1"]),
+    "all hosts down": Case([IDLE, DOWN], "unavailable", ["not_served@", "node_silent@r2"]),
+    "all down": Case([DOWN], "unavailable", ["not_served@", "node_silent@r1"]),
+    "old outage": Case([UP + gauge("ready", 0) + gauge("has_quorum", 0, KV)],
+                       "unavailable", ["not_served@", "node_unready@r1"]),
+    "old node serves": Case([OLD, ALONE], "degraded", ["no_quorum@r2"]),
+    "old node": Case([READY, OLD], "unknown", ["@"]),
+    "other program": Case([READY, UP], "unknown", ["@"]),
+    "host not scraped": Case([IDLE], "unknown", ["@"]),
+    "peer not scraped": Case([READY + gauge("peer_reachable", 1, 'peer="r2"')], "unknown", ["@"]),
+}
+
+
+def expectation(name: str, case: Case) -> dict[str, object]:
+    verdict = f'instance:parley_condition:verdict{{deployment="{name}"}}'
+    joined = f'label_join({verdict}, "at", "@", "condition", "instance")'
+    return {"expr": f"count by (state, at) ({joined})", "eval_time": "4m",
+            "exp_samples": [{"labels": f'{{state="{case.state}",at="{cause}"}}', "value": 1}
+                            for cause in case.causes]}
+
+
+def main() -> int:
+    series = [{"series": f'{metric}{{job="parley",deployment="{name}",instance="r{i}",{labels}}}',
+               "values": values}
+              for name, case in CASES.items() for i, node in enumerate(case.nodes, 1)
+              for metric, labels, values in node]
+    test = {"interval": "1m", "input_series": series,
+            "promql_expr_test": [expectation(name, case) for name, case in CASES.items()]}
+    with tempfile.NamedTemporaryFile("w") as file:
+        json.dump({"rule_files": [str(RULES)], "tests": [test]}, file)
+        file.flush()
+        return subprocess.call(["promtool", "test", "rules", file.name])
+
+
+if __name__ == "__main__":
+    sys.exit(main())
