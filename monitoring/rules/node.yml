@@ -98,7 +98,7 @@ groups:
           (instance:parley_condition:remedy or ignoring (cause, remedy) parley_condition)
           unless (instance:parley_condition:remedy{condition=~"no_quorum|no_progress|unconfirmed|member_missing"} and on (job, deployment, namespace, service)
           instance:parley_condition:remedy{condition=~"node_silent|link_cut|disk_stalled|store_waiting"})
-          unless (instance:parley_condition:remedy{condition="quota_near"} and ignoring (condition, effect, cause, remedy) parley_condition{condition="quota_full"})
+          unless (instance:parley_condition:remedy{condition="quota_near"} and ignoring (instance, condition, effect, cause, remedy) parley_condition{condition="quota_full"})
           unless (instance:parley_condition:remedy{condition="disk_full"} and on (job, deployment, namespace, service, instance) parley_disk_full == 0
           and on (job, deployment, namespace, service) parley_disk_full == 1))
       - record: instance:parley_condition:cause

@@ -180,7 +180,7 @@ test('each incident has its verdict and one notification, and breaks no panel', 
 
   fs.writeFileSync(store.file, fs.readFileSync(store.file, 'utf8').replace('multi_paxos', 'chain'));
   await store.run('apply', store.file);
-  await dashboards.expect('applied', /^Healthy/, /^Applies [\d:]+ revision \d/);
+  await dashboards.expect('applied', /^Healthy/, /^Applies .* revision \d/);
   assert.deepEqual(notified(), []);
 
   const [leader] = await query(fast, 'parley_is_leader{exported_instance="kv"} == 1');

@@ -43,6 +43,8 @@ CASES = {
     "cut link": Case([MISSES_R2, READY], "degraded", ["link_cut@r1"]),
     "full disk": Case([FULL + gauge("disk_full", 0), FULL + gauge("disk_full", 1)],
                       "degraded", ["disk_full@r2"]),
+    "full quota": Case([READY + condition("quota_full", "degraded"),
+                        READY + condition("quota_near", "warning")], "degraded", ["quota_full@r1"]),
     "new condition": Case([READY + condition("new", "degraded")], "degraded", ["new@r1"]),
     "two decisions": Case([READY + [("parley_x_conflict_total", KV, "0+1x4")]],
                           "degraded", ["@r1"]),
