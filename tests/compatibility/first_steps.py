@@ -142,6 +142,11 @@ class FirstStepsTest(unittest.TestCase):
         self.assertEqual(self.parley("help", "keys", "gen"), self.parley("keys", "gen", "--help"))
         self.assertIn("'start'", self.parley("help", "strat", status=2))
 
+    def test_only_generated_files_limit_the_time_of_a_call(self) -> None:
+        self.parley("init", "new", "--hosts", "a.example")
+        for file, limit in (("new/parley.toml", "20s"), (str(ROOT / "configs/kv.toml"), "0s")):
+            self.assertIn(f'call_limit = "{limit}"', self.parley("config", "show", file))
+
     def test_the_default_file_never_replaces_a_named_one(self) -> None:
         text = (ROOT / "configs/register.toml").read_text()
         self.file.write_text(text)

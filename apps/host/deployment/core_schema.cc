@@ -26,7 +26,7 @@ constexpr parley_field deployment_fields[] = {
 constexpr parley_field plugins_fields[] = {
     {"directories", type_paths, 0, "[]", 0, 0,
      "Directories of additional plugins, which take precedence over the built-in ones."},
-    {"call_limit", PARLEY_FIELD_DURATION, 0, "20s", 0, 24 * hour,
+    {"call_limit", PARLEY_FIELD_DURATION, 0, "0s", 0, 24 * hour,
      "A call of an object plugin that takes this long counts as a crash; 0s disables the limit."},
 };
 

@@ -43,6 +43,8 @@ directory = "{keys}"
 # Plugin files in this folder add to the built-in ones.
 [plugins]
 directories = ["{plugins}"]
+# A call of your own object that takes this long counts as a crash.
+call_limit = "20s"
 
 # {link_comment}
 [[link]]
