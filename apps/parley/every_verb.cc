@@ -6,10 +6,11 @@
 namespace parley::verbs {
 
 void add_verbs(CLI::App& app, Action& action) {
-  add_group(app, action, "Getting started", {add_start, add_status, add_call});
+  add_group(app, action, "Getting started", {add_start, add_status});
   add_group(app, action, "For operators",
-            {add_init, add_grow, add_run, add_config, add_plan, add_apply, add_reload, add_keys,
-             add_monitor, add_objects, add_backup, add_store, add_oracle});
+            {add_init, add_grow, add_run, add_config, add_plan, add_apply, add_monitor, add_backup,
+             add_objects, add_keys});
+  add_group(app, action, "Advanced operation", {add_call, add_reload, add_store, add_oracle});
   add_group(app, action, "For authors of protocols and plugins",
             {add_plugins, add_compile, add_submit, add_watch, add_tune, add_fmt, add_lsp});
   add_group(app, action, "For testing and verification",

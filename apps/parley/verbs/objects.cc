@@ -194,6 +194,10 @@ void add_freeze(CLI::App& objects, Action& action, bool frozen) {
   });
 }
 
+void add_freeze_and_unfreeze(CLI::App& objects, Action& action) {
+  for (const bool frozen : {true, false}) add_freeze(objects, action, frozen);
+}
+
 void add_tree(CLI::App& objects, Action& action) {
   CLI::App* verb = objects.add_subcommand("tree", "Draw an object's cache tree from traces");
   verb->footer(
@@ -218,18 +222,12 @@ void add_tree(CLI::App& objects, Action& action) {
 }  // namespace
 
 void add_objects(CLI::App& app, Action& action) {
-  CLI::App* verb = app.add_subcommand("objects", "Manage replicated objects");
-  verb->footer("Example:\n  parley objects members configs/kv.toml kv");
+  CLI::App* verb = app.add_subcommand("objects", "Export, import and manage replicated objects");
+  verb->footer("Example:\n  parley objects export configs/kv.toml kv kv.state");
   verb->require_subcommand(1);
-  add_members(*verb, action);
-  add_replica_verify(*verb, action);
-  add_rebuild(*verb, action);
-  add_export(*verb, action);
-  add_import(*verb, action);
-  add_salvage(*verb, action);
-  add_freeze(*verb, action, true);
-  add_freeze(*verb, action, false);
-  add_tree(*verb, action);
+  add_group(*verb, action, "Copying data", {add_export, add_import});
+  add_group(*verb, action, "Repairs", {add_replica_verify, add_rebuild, add_salvage});
+  add_group(*verb, action, "Advanced", {add_members, add_freeze_and_unfreeze, add_tree});
 }
 
 }  // namespace parley::verbs
