@@ -16,17 +16,12 @@
 #include "apps/host/revision/revision_source.h"
 #include "apps/host/storage/local_record.h"
 #include "apps/host/storage/store_settings.h"
+#include "apps/text/comma_separated.h"
 
 namespace parley {
 namespace {
 
 constexpr Duration key_poll_interval = 500ms;
-
-std::string comma_separated(const std::vector<std::string>& words) {
-  std::string text;
-  for (const std::string& word : words) text += (text.empty() ? "" : ", ") + word;
-  return text;
-}
 
 /// Joins the lines of a report, without their indentation and without excerpts of the file.
 std::string as_one_line(const std::string& report) {

@@ -7,6 +7,7 @@
 #include <array>
 
 #include "apps/host/startup/exit_codes.h"
+#include "apps/text/comma_separated.h"
 #include "apps/text/json_writer.h"
 #include "core/base/digest.h"
 #include "core/loader/loader.h"
@@ -18,9 +19,7 @@ namespace parley {
 namespace {
 
 std::string joined(const std::vector<std::string>& words) {
-  std::string line;
-  for (const std::string& word : words) line += (line.empty() ? "" : ", ") + word;
-  return line.empty() ? "-" : line;
+  return words.empty() ? "-" : comma_separated(words);
 }
 
 void write_field(JsonWriter& json, const PluginField& field) {

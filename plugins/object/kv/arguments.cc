@@ -160,6 +160,12 @@ CommandReply null_array_reply() {
   return {CommandReply::Nil{}, CommandReply::Shape::NullArray};
 }
 
+CommandReply help_lines(const std::vector<const char*>& lines) {
+  CommandReply::Array reply;
+  for (const char* const line : lines) reply.push_back({CommandReply::Status{line}});
+  return {std::move(reply)};
+}
+
 bool is_failure(const CommandReply& reply) {
   return std::holds_alternative<CommandReply::Failure>(reply.value);
 }

@@ -57,6 +57,7 @@ CommandReply text_reply(std::string_view text);
 /// A double, as Redis sends the score of a sorted set.
 CommandReply score_reply(double score);
 CommandReply null_array_reply();
+CommandReply help_lines(const std::vector<const char*>& lines);
 bool is_failure(const CommandReply& reply);
 /// At most 128 bytes of a client's word, without the characters that would end an error's line.
 std::string printable(std::string_view word);

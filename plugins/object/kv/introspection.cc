@@ -1,21 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Commands that describe keys and the store.
-#include <initializer_list>
 #include <string>
 
 #include "plugins/object/kv/commands.h"
 
 namespace parley::kv {
-namespace {
-
-CommandReply help_lines(std::initializer_list<const char*> lines) {
-  CommandReply::Array reply;
-  for (const char* const line : lines) reply.push_back({CommandReply::Status{line}});
-  return {std::move(reply)};
-}
-
-}  // namespace
 
 CommandReply run_object(Call& call) {
   const std::string what = lower_case(printable(call.words[1]));

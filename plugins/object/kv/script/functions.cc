@@ -282,9 +282,9 @@ CommandReply restore_libraries(Execution& execution, Words arguments) {
 }
 
 CommandReply function_help(Execution& execution) {
-  CommandReply::Array lines;
+  std::vector<const char*> lines;
   const auto add = [&](std::initializer_list<const char*> more) {
-    for (const char* const line : more) lines.push_back({CommandReply::Status{line}});
+    lines.insert(lines.end(), more);
   };
   add({"FUNCTION <subcommand> [<argument> ...]. The subcommands are:", "LOAD [REPLACE] <source>",
        "    Stores a library on all replicas.", "DELETE <library>", "    Removes a library.",
@@ -299,7 +299,7 @@ CommandReply function_help(Execution& execution) {
   }
   add({"KILL", "    Answers NOTBUSY, because a function stops when it exceeds a budget.", "HELP",
        "    Prints this text."});
-  return {std::move(lines)};
+  return help_lines(lines);
 }
 
 CommandReply manage_functions(Execution& execution) {

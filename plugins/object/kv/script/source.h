@@ -5,7 +5,6 @@
 #pragma once
 
 #include <algorithm>
-#include <initializer_list>
 #include <vector>
 
 #include "plugins/object/kv/arguments.h"
@@ -44,12 +43,6 @@ inline bool is_flush_mode(Words options) {
 /// A script is over before the next command runs.
 inline CommandReply not_busy() {
   return {CommandReply::Failure{"NOTBUSY No scripts in execution right now."}};
-}
-
-inline CommandReply help_lines(std::initializer_list<const char*> lines) {
-  CommandReply::Array replies;
-  for (const char* line : lines) replies.push_back({CommandReply::Status{line}});
-  return {std::move(replies)};
 }
 
 }  // namespace parley::kv::script
