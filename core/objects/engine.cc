@@ -314,8 +314,10 @@ std::optional<CallResult> ObjectEngine::refusal_of(const Call& call, Effects& ef
                          " bytes exceeds the limit of " + std::to_string(limit) +
                          " bytes for one replicated method");
     }
-    // Every replica holds a method several times before the object can refuse it.
-    const auto unused = memory_quota() - std::min(memory_quota(), memory_used().value_or(0));
+    // Every replica holds a method several times before the object can refuse it. After version
+    // 5, the Redis port considers the stored data instead, because it knows the node's memory.
+    const auto used = cluster_version() == cluster_version_waits ? memory_used().value_or(0) : 0;
+    const auto unused = memory_quota() - std::min(memory_quota(), used);
     const auto budget =
         std::max({unused, transit_bytes(memory_quota()), large_method_size_max / 8});
     if (!call.id && call.method.size() > budget && cluster_version() >= cluster_version_waits) {

@@ -8,15 +8,34 @@
 #include <algorithm>
 #include <cstdint>
 
+#include "core/objects/large_values.h"
+
 namespace parley::resp {
 
+/// As Ask::reply_limit, it gives a full store the limit of an empty one.
+inline constexpr std::size_t raised_reply_limit = std::size_t{1} << 32;
+
 struct ClientMemory {
+  static constexpr std::uint64_t call_size_min = std::uint64_t{16} << 20;
+
   std::uint64_t limit = 0;  ///< Of the node.
   std::uint64_t stored = 0;
+  bool has_configured_quota = false;
 
   std::uint64_t available() const {
     const std::uint64_t excess = stored - std::min(stored, limit / 7);
     return limit - 3 * std::min(excess, limit / 5);
+  }
+
+  /// Whether requests and replies may be as large as in an empty store. A derived quota may be that
+  /// of a smaller member, which has no such room.
+  bool has_spare_room() const { return has_configured_quota && available() == limit; }
+
+  /// The largest call that all replicas of an object can hold beside its data.
+  std::uint64_t upload_size_max(std::uint64_t quota, std::uint64_t used) const {
+    constexpr std::uint64_t call_header_max = 64;
+    const std::uint64_t unused = has_spare_room() ? quota : quota - std::min(quota, used);
+    return std::max({unused, transit_bytes(quota), call_size_min}) + call_header_max;
   }
 
   /// The largest call that the node takes now. One that returns values needs about twice as many
@@ -24,7 +43,7 @@ struct ClientMemory {
   std::uint64_t call_size_max(bool returns_values) const {
     constexpr std::uint64_t mebibyte = 1 << 20;
     if (available() == limit) return UINT64_MAX;
-    return returns_values ? std::max(available() / 16, 16 * mebibyte)
+    return returns_values ? std::max(available() / 16, call_size_min)
                           : std::max(available() / 8, 65 * mebibyte);
   }
 };

@@ -22,6 +22,7 @@
 #include "apps/host/redis/cluster_view.h"
 #include "apps/host/redis/connection.h"
 #include "apps/host/redis/download_watch.h"
+#include "apps/host/redis/effective_limits.h"
 #include "apps/host/redis/http_login.h"
 #include "apps/host/redis/peer_queries.h"
 #include "apps/host/redis/port_metrics.h"
@@ -174,6 +175,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
   void configure(const RespSettings& resp, const PortSecrets& secrets) {
     facts_.request_timeout = resp.request_timeout;
     memory_.limit = lowest_memory_limit();
+    memory_.has_configured_quota = resp.memory_quota > 0;
     facts_.limits = request_limits(resp, memory_.limit);
     facts_.clients_max = resp.clients_max;
     facts_.idle_timeout = resp.idle_timeout;
@@ -203,6 +205,26 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
         memory_.stored += state->memory_used();
     }
     if (memory_.available() != before) fit_buffers(resp_of(parts_.tables.deployment));
+    if (facts_.has_object()) log_changed_limits();
+  }
+
+  void log_changed_limits() {
+    const ObjectStatus object = parts_.objects.status(facts_.instance);
+    if (object.memory_quota == 0 || object.cluster_version <= cluster_version_waits) return;
+    const std::string text = describe_limits(limits_of_full_store(
+        resp_of(parts_.tables.deployment), memory_.limit, object.memory_quota));
+    if (std::exchange(logged_limits_, text) != text) log_info(facts_.node, text);
+  }
+
+  std::uint64_t call_size_max(const Ask& ask) const {
+    const std::uint64_t of_node = memory_.call_size_max(!ask.scalar_replies);
+    if (ask.value.size() <= ClientMemory::call_size_min) return of_node;
+    const ObjectStatus object =
+        parts_.objects.status(ask.served == nullptr ? facts_.instance : ask.served->instance);
+    // Until then the engine applies this limit, or there is none.
+    if (object.memory_quota == 0 || object.cluster_version <= cluster_version_waits) return of_node;
+    return std::min(of_node,
+                    memory_.upload_size_max(object.memory_quota, object.memory_used.value_or(0)));
   }
 
   bool refuses_clients() const {
@@ -230,7 +252,10 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
 
   void submit(const std::shared_ptr<Connection>& connection, Ask ask) override {
     router().set_sync_time(parts_.driver.sync_time());
-    const std::uint64_t size_max = memory_.call_size_max(!ask.scalar_replies);
+    if (ask.exceeded_reply_limit && ask.parts.empty() && memory_.has_spare_room() &&
+        cluster_version() > cluster_version_waits)
+      ask.reply_limit = raised_reply_limit;
+    const std::uint64_t size_max = call_size_max(ask);
     if (ask.port != port_call || ask.value.size() <= size_max)
       return router().submit(connection, std::move(ask));
     const std::string why =
@@ -307,6 +332,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
   PortMetrics metrics_;
   PortStatus counted_before_{};  ///< The last CONFIG RESETSTAT.
   ClientMemory memory_{lowest_memory_limit()};
+  std::string logged_limits_;
   LoopTimer memory_timer_{parts_.loop, [this] { follow_stored_data(); }};
   ClientBuffers buffers_;
   DownloadWatch downloads_{parts_.loop, facts_.node, parts_.objects.background()};

@@ -99,7 +99,7 @@ struct State {
   std::uint64_t charge_of(const Entry& entry) const {
     return entry.bytes() - (counts_savings() ? entry.saved_bytes() : 0);
   }
-  /// What the budgets of commands, scripts and replies follow from. Three sevenths of a third
+  /// What the budgets of commands and replies follow from. Three sevenths of a third
   /// of a node's memory are at least the whole quota that release 0.2.0 derived for that node.
   std::uint64_t working_memory() const {
     constexpr std::uint64_t whole_quota_max = std::uint64_t{128} << 20;
@@ -151,6 +151,7 @@ struct Moment {
   bool over_ceiling = false;
   bool has_reply_limit = false;                ///< The method began with PARLEY.WITH,
   std::uint64_t seed = 0;                      ///< which also gave this.
+  std::size_t raised_reply_size = 0;           ///< Not 0: PARLEY.WITH has raised the limit instead.
   std::uint64_t random_reads = 0;              ///< Calls of Keys::chance_for_read.
   bool like_valkey = false;                    ///< Its stamp has stamp_valkey_bit.
   script::Preparation* preparation = nullptr;  ///< Not null while the leader prepares the method.

@@ -157,7 +157,8 @@ Bytes KeyValues::run(const CommandView& command, script::Preparation* preparatio
     state_.now_ms = moment.now_ms;
   }
   Bytes result;
-  result.reserve(meter.reply_room() - moment.meter.reply_room() + 64);
+  const std::size_t room = std::max(meter.reply_room(), moment.raised_reply_size);
+  result.reserve(room - moment.meter.reply_room() + 64);
   Writer out{result};
   write_command_reply(out, reply);
   return result;

@@ -35,6 +35,9 @@ inline constexpr std::uint32_t version_with_tracking_marks = 6;
 inline constexpr std::uint32_t version_with_packed_charges = 6;
 /// From this one on, each new wait has a later arrival, and fewer signals are kept.
 inline constexpr std::uint32_t version_with_ordered_arrivals = 6;
+/// From this version on, PARLEY.WITH can ask for the reply limit of an empty store, by this size.
+inline constexpr std::uint32_t version_with_raised_replies = 6;
+inline constexpr std::int64_t raised_reply_request = std::int64_t{1} << 32;
 
 inline constexpr std::size_t key_size_max = std::size_t{64} << 10;
 inline constexpr std::size_t value_size_max = std::size_t{512} << 10;

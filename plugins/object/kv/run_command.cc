@@ -281,7 +281,8 @@ bool Call::take_room(std::size_t bytes, std::size_t items) {
 }
 
 CommandReply Call::no_room() const {
-  if (!moment.has_reply_limit) return reply_too_large(state.limits().reply_size);
+  if (!moment.has_reply_limit)
+    return reply_too_large(std::max(state.limits().reply_size, moment.raised_reply_size));
   return {CommandReply::Failure{
       "REPLYLIMIT the reply exceeds the limit of PARLEY.WITH. Nothing was applied"}};
 }
@@ -511,11 +512,21 @@ CommandReply run_parley_tick(Call& call) {
 
 // PARLEY.WITH reply_size seed word+
 CommandReply run_parley_with(Call& call) {
-  if (call.moment.has_reply_limit) return nested_call(call.name);
+  if (call.moment.has_reply_limit || call.moment.raised_reply_size > 0)
+    return nested_call(call.name);
   const std::int64_t size = parse_integer(call.words[1]).value_or(-1);
   const std::int64_t seed = parse_integer(call.words[2]).value_or(-1);
   if (size < 0 || seed < 0) return not_an_integer();
-  call.moment.has_reply_limit = true;
+  // An enclosing command would expect the room only to shrink.
+  const bool is_outermost = call.words.size() == call.moment.method.size();
+  if (size == raised_reply_request && is_outermost &&
+      call.state.cluster_version >= version_with_raised_replies) {
+    call.moment.raised_reply_size = std::clamp<std::uint64_t>(
+        call.state.quota / 2, call.state.limits().reply_size, large_reply_size_max);
+    call.meter.set_reply_room(call.moment.raised_reply_size);
+  } else {
+    call.moment.has_reply_limit = true;
+  }
   call.moment.seed = static_cast<std::uint64_t>(seed);
   const std::size_t room = call.meter.reply_room();
   const std::size_t withheld = room - std::min(room, static_cast<std::size_t>(size));

@@ -2,14 +2,19 @@
 //
 // The budget, the reserve of the quota and strings with pages, at a leader and a follower whose
 // results and snapshots the fixture compares after every command.
+#include <fstream>
+#include <map>
 #include <set>
 
+#include "apps/host/os/memory_limits.h"
 #include "apps/host/redis/client_memory.h"
+#include "apps/host/redis/effective_limits.h"
 #include "core/base/prng.h"
 #include "core/objects/session_object.h"
 #include "plugins/kit/backend/log_retention.h"
 #include "plugins/object/kv/budget.h"
 #include "plugins/object/kv/quota.h"
+#include "tests/support/directories.h"
 #include "tests/unit/plugins/object/kv_script_fixture.h"
 
 namespace parley::kv {
@@ -142,6 +147,55 @@ TEST(WorkingMemoryTest, ClientsGetLessOnceTheDataExceedsASeventhOfTheNode) {
   memory.stored = 2 * memory.limit;
   EXPECT_EQ(memory.call_size_max(true), 28 * mib);
   EXPECT_EQ(memory.call_size_max(false), 65 * mib);
+}
+
+TEST(WorkingMemoryTest, AConfiguredQuotaOnALargeNodeKeepsTheRequestLimitOfAnEmptyStore) {
+  constexpr std::uint64_t mib = 1 << 20;
+  const auto upload_mib = [](std::uint64_t node, bool is_configured) {
+    const resp::ClientMemory memory{node * mib, 190 * mib, is_configured};
+    return memory.upload_size_max(200 * mib, memory.stored) / mib;
+  };
+  EXPECT_EQ(upload_mib(4096, true), 200U);
+  EXPECT_EQ(upload_mib(1024, true), 65U);
+  EXPECT_EQ(upload_mib(4096, false), 65U);
+}
+
+TEST_F(BudgetTest, ThePortCanRaiseTheReplyLimitOfAFullStore) {
+  set_quota(136 << 20);
+  say("setrange k 11534335 x");  // 11 MiB.
+  const std::string raised = std::to_string(resp::raised_reply_limit);
+  const auto error_of = [&](Line line, std::size_t keys) -> std::string {
+    line.resize(line.size() + keys, "k");
+    const auto reply = decode_command_reply(leader.apply(encode_command({now_ms, line}))).value();
+    return is_failure(reply) ? std::get<CommandReply::Failure>(reply.value).text : "";
+  };
+  const Line mget{"parley.with", raised, "0", "mget"};
+  EXPECT_MENTIONS(error_of(mget, 6), "REPLYLIMIT");
+  set_version(version_with_raised_replies);
+  EXPECT_EQ(error_of(mget, 6), "");
+  EXPECT_MENTIONS(error_of(mget, 7), "ERR ");
+  EXPECT_MENTIONS(error_of({"mget"}, 6), "ERR ");
+  EXPECT_MENTIONS(error_of({"parley.with", raised, "0", "parley.with", raised, "0", "get"}, 1),
+                  "ERR ");
+}
+
+TEST(WorkingMemoryTest, TheManualAndTheStoreHaveTheLimitsThatANodePrints) {
+  std::map<std::string, std::string> rows;
+  const EntryPointer value = EntryPointer::make_sized({}, {}, (1 << 20) - 256, 1, no_deadline);
+  for (const std::uint64_t gib : {1U, 4U, 16U}) {
+    State full{.cluster_version = version_with_raised_replies,
+               .quota = default_memory_quota({.physical = gib << 30}, {})};
+    for (std::uint64_t order = 0; order < full.quota >> 20; ++order) full.tree.put(order, value);
+    for (const auto& [name, bytes] :
+         resp::limits_of_full_store({.bulk_bytes_max = 64 << 20}, gib << 30, full.quota)) {
+      rows[name] += " | " + std::to_string(bytes >> 20);
+      EXPECT_TRUE(name != "reply" || bytes == full.limits().reply_size) << gib;
+    }
+  }
+  std::ifstream file{source_root() + "/docs/clients/redis-memory.md"};
+  const std::string manual{std::istreambuf_iterator<char>{file}, {}};
+  for (const auto& [name, cells] : rows)
+    EXPECT_NE(manual.find(name + cells), std::string::npos) << name << cells;
 }
 
 TEST_F(BudgetTest, DefragmentationReachesEveryElementAndChangesNoValue) {

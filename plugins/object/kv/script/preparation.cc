@@ -36,8 +36,7 @@ std::size_t configured_size(const State& state, Setting setting, std::size_t der
 }
 
 void set_limits(const State& state, Budget& budget) {
-  budget.memory = configured_size(state, Setting::ScriptMemory,
-                                  memory_budget(std::min(state.quota, state.working_memory())));
+  budget.memory = configured_size(state, Setting::ScriptMemory, memory_budget(state.quota));
   if (state.cluster_version < version_with_budgets) return;
   budget.steps_allowed = state.settings.get(Setting::ScriptInstructions);
   budget.time_allowed =
