@@ -4,7 +4,8 @@
 # Runs every ```sh block of the given documents, in order, as a stranger would type
 # them: in a scratch checkout that has configs/, programs and build/, with nothing set but
 # the PATH. A block behind a line that begins with "This is `FILE`" is that file. A block that
-# fails names its line. The blocks of a runbook that starts the practice cluster share one shell.
+# fails names its line. The blocks of a runbook that starts the practice cluster share one shell,
+# and so do those of a page that says so.
 # Usage: run_documents.sh SOURCE_DIR BUILD_DIR DOCUMENT...
 set -euo pipefail
 
@@ -33,7 +34,8 @@ for document in "$@"; do
     /^```[a-z]/ && named { inside = 1; file = named; named = ""; printf "" > file; next }
     /^```/    { inside = 0 }
     inside    { print > file }' "$source_dir/$document"
-  if grep -qx '[.] docs/runbooks/practice.sh' "$source_dir/$document"; then
+  if grep -qx -e '[.] docs/runbooks/practice.sh' -e 'Run all blocks in one shell[.]' \
+    "$source_dir/$document"; then
     sed 's/^# line .*/echo "&"/' "$scratch"/block-* >"$scratch/session"
     rm "$scratch"/block-*
     { echo '# line 1'; cat "$scratch/session"; } >"$scratch/block-all"

@@ -82,7 +82,7 @@ expect 78 '1000000' config check wrong.toml
 echo "ok: simulate, replay and explore"
 
 if command -v rustc >/dev/null && rustc --version >/dev/null 2>&1; then
-  block rust rust.md >high_score.rs
+  cp "$source/docs/plugins/high_score.rs" .
   read -r -a build_command < <(block console rust.md | sed -n 's/^\$ rustc/rustc/p')
   "${build_command[@]}" -D warnings
   expect 0 '1..' plugins validate high_score.so
