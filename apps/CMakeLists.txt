@@ -8,7 +8,7 @@ parley_add_library(parley_text text PURE LIBRARIES parley_core_text)
 parley_add_library(parley_emitters lang/cpp lang/tla lang/*/cpp lang/*/tla lang/ado/model PURE
   LIBRARIES parley_lang)
 parley_set_optimization(parley_emitters ${PARLEY_LESS_OPTIMIZED})
-parley_add_library(parley_prover lang/prover PURE LIBRARIES parley_lang)
+parley_add_library(parley_prover lang/prover lang/ado/proof PURE LIBRARIES parley_emitters)
 parley_set_optimization(parley_prover ${PARLEY_LESS_OPTIMIZED})
 parley_add_library(parley_dapp lang/dapp PURE LIBRARIES parley_kernel parley_objects parley_lang)
 # The host with the languages linked in, for the `parley` command and for tests.

@@ -50,6 +50,7 @@ test_prover() {
   compile build parley write_models
   say "proving the example programs, and comparing the prover with the checker"
   /usr/bin/python3 -B tests/prover/prover_test.py build/bin --verbose
+  /usr/bin/python3 -B tests/prover/ado_test.py build/bin --verbose
 }
 
 verb_prove() {

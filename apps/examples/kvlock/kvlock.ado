@@ -6,14 +6,6 @@
 
 CONSTANT Nat TRIES = 2;  -- how often KVLockRetry tries to take the lock
 
--- The specification: the same store as one object. A missing key has the empty value.
-ADO KV {
-  shared Map<Bytes, Bytes> kv := {};
-  method set(Bytes k, Bytes v) { kv[k] := v; }
-  method Bytes get(Bytes k) { return IF k IN KEYS(kv) THEN kv[k] ELSE ""; }
-  method Nat getmeta(Bytes k) { return IF k IN KEYS(kv) THEN LEN(kv[k]) ELSE 0; }
-}
-
 ADO DLock {
   shared Option<Client> owner := NONE;
   method Bool tryAcquire() {
@@ -71,6 +63,14 @@ DApp KVLock(lk: DLock, data: DVec[Bytes], meta: DVec[Nat]) REFINES KV {
   INVARIANT Agree ==
     lk.owner == NONE => FORALL k IN KEYS(data.items) : meta.get(k) == LEN(data.items[k]);
   INVARIANT NoLeak == lk.owner == NONE OR GET(lk.owner) NOT IN IDLE;
+
+  -- For `parley prove`. The remote steps of a procedure are numbered from 1.
+  LEMMA Writers == FORALL c IN RUNNING(set) : c.step IN 2..3 => lk.owner == SOME(c.caller);
+  LEMMA Stored ==
+    FORALL c IN RUNNING(set) : c.step == 3 => c.k IN KEYS(data.items) AND data.items[c.k] == c.v;
+  LEMMA HalfWritten ==
+    FORALL k IN KEYS(data.items) :
+      meta.get(k) == LEN(data.items[k]) OR EXISTS c IN RUNNING(set) : c.k == k AND c.step IN 2..3;
 }
 
 -- `set` gives up at the first failure. A push that fails can still commit, so the client may
@@ -100,6 +100,19 @@ DApp KVLockAbort(lk: DLock, data: DVec[Bytes], meta: DVec[Nat]) REFINES KV {
   INVARIANT Agree ==
     lk.owner == NONE => FORALL k IN KEYS(data.items) : meta.get(k) == LEN(data.items[k]);
   INVARIANT NoLeak == lk.owner == NONE OR GET(lk.owner) NOT IN IDLE;
+
+  LEMMA Pushes ==
+    FORALL c IN RUNNING(set) UNION LATE(set) :
+      c.step == 3 AND c.lk.open =>
+      c.lk.base.owner IN {NONE, c.lk.tip.owner} AND
+      c.ok == (c.lk.tip.owner == SOME(c.caller)) AND
+      (c.ok OR c.lk.tip == c.lk.base);
+  LEMMA Writers == FORALL c IN RUNNING(set) : c.step IN 4..5 => lk.owner == SOME(c.caller);
+  LEMMA Stored ==
+    FORALL c IN RUNNING(set) : c.step == 5 => c.k IN KEYS(data.items) AND data.items[c.k] == c.v;
+  LEMMA HalfWritten ==
+    FORALL k IN KEYS(data.items) :
+      meta.get(k) == LEN(data.items[k]) OR EXISTS c IN RUNNING(set) : c.k == k AND c.step IN 4..5;
 }
 
 -- `set` tries several times. Before it gives up, it releases the lock, in case a failed push
@@ -138,6 +151,22 @@ DApp KVLockRetry(lk: DLock, data: DVec[Bytes], meta: DVec[Nat]) REFINES KV {
   INVARIANT Agree ==
     lk.owner == NONE => FORALL k IN KEYS(data.items) : meta.get(k) == LEN(data.items[k]);
   INVARIANT NoLeak == lk.owner == NONE OR GET(lk.owner) NOT IN IDLE;
+
+  LEMMA Pushes ==
+    FORALL c IN RUNNING(set) UNION LATE(set) :
+      c.step == 3 AND c.lk.open =>
+      c.lk.base.owner IN {NONE, c.lk.tip.owner} AND
+      c.ok == (c.lk.tip.owner == SOME(c.caller)) AND
+      (c.ok OR c.lk.tip == c.lk.base);
+  LEMMA Trying == FORALL c IN RUNNING(set) : c.step <= 3 => NOT c.held;
+  LEMMA WillRelease ==
+    FORALL late IN LATE(set) : EXISTS c IN RUNNING(set) : c.caller == late.caller;
+  LEMMA Writers == FORALL c IN RUNNING(set) : c.step IN 5..6 => lk.owner == SOME(c.caller);
+  LEMMA Stored ==
+    FORALL c IN RUNNING(set) : c.step == 6 => c.k IN KEYS(data.items) AND data.items[c.k] == c.v;
+  LEMMA HalfWritten ==
+    FORALL k IN KEYS(data.items) :
+      meta.get(k) == LEN(data.items[k]) OR EXISTS c IN RUNNING(set) : c.k == k AND c.step IN 5..6;
 }
 
 -- For the operator. `unlock` takes the lock from a holder that has died, completes a half-written
@@ -155,6 +184,14 @@ DApp Repair(lk: DLock, data: DVec[Bytes], meta: DVec[Nat]) {
     }
     lk.release()!;
   }
+}
+
+-- The specification: the same store as one object. A missing key has the empty value.
+ADO KV {
+  shared Map<Bytes, Bytes> kv := {};
+  method set(Bytes k, Bytes v) { kv[k] := v; }
+  method Bytes get(Bytes k) { return IF k IN KEYS(kv) THEN kv[k] ELSE ""; }
+  method Nat getmeta(Bytes k) { return IF k IN KEYS(kv) THEN LEN(kv[k]) ELSE 0; }
 }
 
 TEST two_clients OF KVLock {

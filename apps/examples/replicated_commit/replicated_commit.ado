@@ -70,6 +70,8 @@ ADO RM {
   method Option<Int> read() { return IF open THEN NONE ELSE SOME(funds); }
 
   INVARIANT NoOverdraft == funds >= 0;
+  LEMMA Ordered == committed <= voted AND voted <= seen;
+  LEMMA Covered == open => committed < voted AND funds + change >= 0;
 }
 
 DApp TM(rms: RM*) REFINES Bank {
@@ -121,6 +123,48 @@ DApp TM(rms: RM*) REFINES Bank {
     FORALL a IN rms, b IN rms : a.committed <= b.committed OR (b.open AND b.voted == a.committed);
   INVARIANT Decided == CARD(AT running) == 0 => FORALL rm IN rms : NOT rm.open;
   SOMETIMES Commits == FORALL rm IN rms : rm.committed > 0;
+
+  -- For `parley prove`. The steps of `transfer` are 1 begin, 2 prepare, 3 the first decide and
+  -- 4 the others. Those of `recover` are 1 begin, 2 fence, 3 undecided and 4 decide.
+  LEMMA FirstLeads ==
+    rms[0].committed <= rms[0].issued AND FORALL rm IN rms : rm.committed <= rms[0].committed;
+  LEMMA Issued == FORALL t IN RUNNING(transfer) : t.step > 1 => t.tx <= rms[0].issued;
+  LEMMA Unique ==
+    FORALL t IN RUNNING(transfer), u IN RUNNING(transfer) :
+      t.step > 1 AND u.step > 1 AND t.tx == u.tx => t.caller == u.caller;
+  LEMMA Prepared ==
+    FORALL t IN RUNNING(transfer), j IN 0..LEN(rms) - 1 :
+      (t.step == 2 AND j < t.position) OR (t.step == 3 AND t.commit AND NOT t.stopped) =>
+      t.tx < rms[0].epoch OR (rms[j].open AND rms[j].voted == t.tx);
+  LEMMA Outcome ==
+    FORALL t IN RUNNING(transfer) :
+      t.step > 1 AND NOT t.stopped =>
+      IF t.step == 4 AND t.commit THEN t.tx <= rms[0].committed ELSE t.tx != rms[0].committed;
+  LEMMA Learned ==
+    FORALL r IN RUNNING(recover) :
+      (r.step > 1 => r.newest <= rms[0].committed) AND (r.step == 4 => r.tx < r.manager);
+  LEMMA Fenced ==
+    FORALL r IN RUNNING(recover) :
+      r.step > 2 OR (r.step == 2 AND r.position > 0) =>
+      r.manager <= rms[0].epoch AND (r.newest == rms[0].committed OR r.manager <= rms[0].committed);
+
+  -- These are for Decided: some manager has yet to visit whatever is open, or can still open.
+  LEMMA LatePrepares ==
+    FORALL p IN LATE(transfer) :
+      p.tx >= rms[p.position].epoch AND p.tx > rms[p.position].seen =>
+      EXISTS t IN RUNNING(transfer) :
+        t.step > 1 AND t.tx == p.tx AND (t.step < 4 OR t.position <= p.position);
+  LEMMA OwnManager ==
+    FORALL j IN 0..LEN(rms) - 1 :
+      rms[j].open AND rms[j].voted >= rms[j].epoch => EXISTS t IN RUNNING(transfer) :
+        t.step > 1 AND t.tx == rms[j].voted AND (t.step < 4 OR t.position <= j);
+  LEMMA LaterManager ==
+    FORALL j IN 0..LEN(rms) - 1 :
+      rms[j].open AND rms[j].voted < rms[j].epoch => EXISTS r IN RUNNING(recover) :
+        r.step > 1 AND
+        r.manager == rms[j].epoch AND
+        (r.step == 2 OR r.position <= j) AND
+        (r.step == 4 AND r.position == j => r.tx == rms[j].voted);
 }
 
 TEST one_transaction OF TM {

@@ -55,7 +55,11 @@ std::map<std::string_view, TokenRange> declarations_by_name(TokenRange rest) {
 template <class Visit>
 void for_each_code_token(TokenRange tokens, Visit&& visit) {
   bool is_property = false;
-  for (const Token& token : tokens) {
+  for (std::size_t i = 0; i < tokens.size(); ++i) {
+    const Token& token = tokens[i];
+    // LEMMA is no keyword, but no code has two names before "==".
+    is_property |= is_any_word(token, {"LEMMA"}) && i + 2 < tokens.size() &&
+                   tokens[i + 1].kind == TokenKind::Name && tokens[i + 2].is("==");
     is_property |=
         token.kind == TokenKind::Keyword && is_any_word(token, {"INVARIANT", "SOMETIMES"});
     if (!is_property) visit(token);

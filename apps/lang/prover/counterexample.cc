@@ -24,12 +24,13 @@ class ModelPrinter {
     const Type principals{.kind = TypeKind::Set, .arguments = {principal}};
     Counterexample result;
     for (std::size_t i = 0; i < program.constants.size(); ++i) {
+      if (encoding_.is_model && program.constants[i].type == principal) continue;
       result.constants.push_back(program.constants[i].name + " = " +
                                  text(program.constants[i].type, encoding_.constants[i]));
     }
     if (is_relevant(encoding_.faulty))
       result.constants.push_back("FAULTY = " + text(principals, encoding_.faulty));
-    if (position > idle_step)
+    if (position > idle_step && !encoding_.is_model)
       result.bindings.push_back("ME = " + text(principal, scalar(encoding_.me)));
     for (const NamedValue& one : step.bindings)
       result.bindings.push_back(one.name + " = " + text(one.type, one.value));
@@ -100,9 +101,11 @@ class ModelPrinter {
     if (type.kind == TypeKind::Record) {
       const Record& record = encoding_.program.records[type.index];
       std::vector<std::string> fields(value.parts.size());
-      for (std::size_t i = 0; i < fields.size(); ++i)
-        fields[i] = text(record.fields[i].type, value.parts[i]);
-      return record.name + '(' + comma_separated(fields) + ')';
+      for (std::size_t i = 0; i < fields.size(); ++i) {
+        if (encoding_.is_model) fields[i] = record.fields[i].name + " = ";
+        fields[i] += text(record.fields[i].type, value.parts[i]);
+      }
+      return (encoding_.is_model ? "" : record.name) + '(' + comma_separated(fields) + ')';
     }
     const bool is_zero = ask(value.parts[0].term) == "0";
     const std::string inner = text(type.arguments[0], value.parts[1]);
@@ -115,8 +118,8 @@ class ModelPrinter {
     const std::string name = text({.kind = TypeKind::Principal}, scalar(who));
     if (id.kind == CellKind::Variable) {
       const Role& role = encoding_.program.roles[id.role];
-      const std::string line =
-          role.name + '[' + name + "]." + role.variables[id.index].name + " = " + text(type, value);
+      const std::string owner = encoding_.is_model ? "" : role.name + '[' + name + "].";
+      const std::string line = owner + role.variables[id.index].name + " = " + text(type, value);
       return ask(encoding_.plays(id.role, who)) == "1" ? std::vector{line}
                                                        : std::vector<std::string>{};
     }

@@ -121,6 +121,16 @@ Term Counting::order_of_sizes() const {
   return all(facts);
 }
 
+/// An unknown number that is limited to 63 bits needs no axiom.
+Term Counting::length(const Term& bytes) {
+  const Term raw = symbol("bytes-length", "Int", {bytes});
+  return either(all({at_most(number(0), raw), at_most(raw, number(Type{}.high))}), raw, number(0));
+}
+
+void Counting::note_length(const Term& bytes, std::int64_t count) {
+  state(length(bytes), equal(length(bytes), number(count)));
+}
+
 Term Counting::extreme(const Symbolic& numbers, bool greatest) {
   Term result = function_of(greatest ? "max" : "min", numbers, "Int");
   const Term is_bound = every_member(numbers, [&](const Symbolic& one) {

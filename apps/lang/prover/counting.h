@@ -24,6 +24,8 @@ class Counting {
 
   /// `text` is how reports call the result.
   Term size(const Symbolic& set, const std::string& text);
+  static Term length(const Term& bytes);
+  void note_length(const Term& bytes, std::int64_t count);
   Term extreme(const Symbolic& numbers, bool greatest);
   /// Precondition: the members are scalars, and `absent` is one too. Only the order of numbers is
   /// known.

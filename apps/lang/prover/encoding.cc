@@ -22,7 +22,7 @@ Type set_of_records(std::size_t record) {
 
 std::map<CellId, Cell> declare_cells(Program& program) {
   std::map<CellId, Cell> cells;
-  for (std::uint32_t i = 0; i < program.records.size(); ++i) {
+  for (std::uint32_t i = 0; i < program.records.size() && !is_generated_model(program); ++i) {
     cells[{CellKind::Published, i}] = {"published." + program.records[i].name, set_of_records(i)};
   }
   const auto add_set = [&](const CellId& id, const std::string& prefix, Record member) {
@@ -80,7 +80,8 @@ Encoding::Encoding(Program source, UniverseSize size)
   });
   for (const auto& [id, cell] : cells) {
     const bool is_wide = id.kind == CellKind::Variable || id.kind == CellKind::Addressed;
-    before[id] = universe.unknown(cell.name, cell.type, {self}, is_wide ? 0 : size.statements);
+    before[id] = universe.unknown(cell.name, cell.type, is_model ? Terms{} : Terms{self},
+                                  is_wide ? 0 : size.statements);
   }
 }
 

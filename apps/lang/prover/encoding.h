@@ -5,6 +5,7 @@
 // are sets in the state of the principal that they belong to.
 #pragma once
 
+#include "apps/lang/prover/prover.h"
 #include "apps/lang/prover/quorums.h"
 
 namespace parley::mommie::prover {
@@ -41,6 +42,7 @@ struct Encoding {
 
   Program program;  ///< With further records, for the members of the cells.
   bool has_byzantine;
+  bool is_model = is_generated_model(program);
   std::set<SourceSpan> risks;  ///< See overflow.h.
   Term self = variable("Principal");
   Term me = variable("Principal");  ///< The principal that takes a step.

@@ -312,7 +312,9 @@ class Prover {
     if (goal.step == initial_step)
       return !uses_helpers && refutes(about_constants(violation), effort, title);
     std::vector<std::uint32_t> premises = helpers_of(goal.property);
-    const auto is_helper = [&](std::uint32_t one) { return one != goal.property; };
+    const auto is_helper = [&](std::uint32_t one) {
+      return one != goal.property && program_.properties[one].span.somewhere();
+    };
     if (!uses_helpers) std::erase_if(premises, is_helper);
     if (is_obligation && one_premise_refutes(violation, premises, effort, title)) return true;
     Query query =
@@ -324,7 +326,8 @@ class Prover {
     return refutes(query, effort, title);
   }
 
-  /// Fewer premises make a query easier, so each goal is first tried without other properties.
+  /// Fewer premises make a query easier, so each goal is first tried without the source's other
+  /// properties.
   void close_goals(const Effort& effort, bool stops_at_failure) {
     // A lemma without USING seldom follows from others, so induction is tried first.
     const auto close_consequences = [&](bool are_unlikely) {

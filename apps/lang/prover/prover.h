@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Proves the invariants of a .mommie program by induction, for all values of its constants.
+// Proves the invariants of a MOMMIE program by induction, for all values of its constants.
 // docs/testing/proving.md describes what a proof means and what it trusts. This code is pure: the
 // caller runs the solver.
 #pragma once
@@ -63,6 +63,12 @@ struct ProofReport {
   std::size_t queries_count = 0;
   std::size_t rounds_count = 0;  ///< Each round allows the solver more effort.
 };
+
+/// Such a program has one role with one member, and no statements. Nothing evaluates its lemmas, so
+/// they need not be defined.
+inline bool is_generated_model(const Program& program) {
+  return has_trigger(program, TriggerForm::Free);
+}
 
 ProofReport prove(const Program& program, const ProofOptions& options);
 

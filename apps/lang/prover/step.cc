@@ -2,10 +2,20 @@
 #include "apps/lang/prover/step.h"
 
 #include "apps/lang/mommie/trigger_order.h"
+#include "apps/lang/mommie/walk.h"
 #include "apps/lang/prover/patterns.h"
 
 namespace parley::mommie::prover {
 namespace {
+
+/// In a generated model, only the expressions from the source have places.
+SourceSpan place_of(const Statement& statement) {
+  SourceSpan place = statement.span;
+  for_each_expression(statement, [&](const Expr& part) {
+    if (!place.somewhere()) place = part.span;
+  });
+  return place;
+}
 
 /// Executes one step symbolically.
 class StepBuilder {
@@ -128,8 +138,25 @@ class StepBuilder {
     return all({translator_.path.begin() + static_cast<std::ptrdiff_t>(guard_size_),
                 translator_.path.end()});
   }
-  Term applies() const { return all({equal(encoding_.self, encoding_.me), is_reached()}); }
+  Term applies() const {
+    return all(
+        {encoding_.is_model ? truth(true) : equal(encoding_.self, encoding_.me), is_reached()});
+  }
   Symbolic own(const CellId& cell) const { return encoding_.read(step_.after, cell, encoding_.me); }
+
+  /// Gives names to large scalars. A generated body is long, and its terms would grow
+  /// exponentially.
+  Symbolic abbreviated(Symbolic value) {
+    constexpr std::size_t short_term_size = 4;
+    if (!encoding_.is_model || value.is_set) return value;
+    for (Symbolic& part : value.parts) part = abbreviated(std::move(part));
+    const Term term = value.term;
+    if (!term || term->size <= short_term_size || !term->free.empty() || is_constant(term))
+      return value;
+    value.term = symbol(encoding_.universe.new_name("local"), term->sort);
+    translator_.facts.push_back(equal(value.term, term));
+    return value;
+  }
 
   void assign(const CellId& cell, const Symbolic& value) {
     step_.after[cell] = select(applies(), value, step_.after[cell]);
@@ -178,9 +205,10 @@ class StepBuilder {
       const StatementKind kind = statement.kind;
       if (loops_ > 0 && (kind == StatementKind::Assign || kind == StatementKind::Update ||
                          kind == StatementKind::Stop)) {
-        encoding_.refusals.try_emplace(statement.span, "an assignment or a STOP inside of FOR");
+        encoding_.refusals.try_emplace(place_of(statement),
+                                       "an assignment or a STOP inside of FOR");
       } else if (uses_elements(statement)) {
-        encoding_.refusals.try_emplace(statement.span, "the elements of a sequence");
+        encoding_.refusals.try_emplace(place_of(statement), "the elements of a sequence");
       } else {
         run(statement);
       }
@@ -191,12 +219,13 @@ class StepBuilder {
     const Role& role = encoding_.program.roles[translator_.role];
     switch (statement.kind) {
       case StatementKind::Let:
-        translator_.slots[statement.index] = translator_.translate(statement.values[0]);
+        translator_.slots[statement.index] =
+            abbreviated(translator_.translate(statement.values[0]));
         return;
       case StatementKind::Update: {
         const Symbolic value = translator_.translate(statement.values[0]);
         translator_.slots[statement.index] =
-            select(is_reached(), value, translator_.slots.at(statement.index));
+            abbreviated(select(is_reached(), value, translator_.slots.at(statement.index)));
         return;
       }
       case StatementKind::Assign:
@@ -223,7 +252,7 @@ class StepBuilder {
                                                       : remove(timer, key);
       }
       case StatementKind::If: {
-        const Term condition = translator_.formula(statement.values[0]);
+        const Term condition = abbreviated(translator_.translate(statement.values[0])).term;
         translator_.within(condition, [&] { run(statement.body); });
         return translator_.within(negation(condition), [&] { run(statement.otherwise); });
       }
@@ -267,8 +296,8 @@ std::vector<Step> translate_steps(Encoding& encoding) {
   steps.push_back(StepBuilder{encoding, "a step that changes no variable"}.finish());
   for (std::uint32_t role = 0; role < program.roles.size(); ++role) {
     for (const Transition& transition : program.roles[role].transitions) {
-      steps.push_back(StepBuilder{encoding, program.roles[role].name + '.' + transition.name}.fire(
-          role, transition));
+      const std::string prefix = encoding.is_model ? "" : program.roles[role].name + '.';
+      steps.push_back(StepBuilder{encoding, prefix + transition.name}.fire(role, transition));
     }
   }
   steps.push_back(StepBuilder{encoding, "a crash"}.crash(steps[initial_step].after));

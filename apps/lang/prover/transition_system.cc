@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lang/prover/transition_system.h"
 
+#include <algorithm>
+
 namespace parley::mommie::prover {
 namespace {
 
@@ -52,13 +54,14 @@ TransitionSystem::TransitionSystem(const Program& program,
       add_about(encoding.before[id], fact, types[typing]);
     }
   }
-  translator.obligations.clear();
   for (const std::uint32_t number : properties) {
+    translator.obligations.clear();
     const Property& property = program.properties[number];
     premises_[number] =
         property.kind == PropertyKind::Step ? truth(true) : translator.formula(property.parts[0]);
+    if (!encoding.is_model || !property.is_lemma)
+      add_obligations(translator.obligations, steps[idle_step].obligations);
   }
-  add_obligations(translator.obligations, steps[idle_step].obligations);
 }
 
 Term TransitionSystem::conclusion(std::size_t step, std::uint32_t property) {
@@ -98,6 +101,8 @@ std::vector<Goal> TransitionSystem::goals() {
       std::erase_if(parts, [&](const Term& part) {
         return is_true(part) || (step != initial_step && assumed.contains(shape_of(part)));
       });
+      // In a generated model, the parts are many and easy, so one query is faster.
+      if (encoding.is_model && !parts.empty()) parts = {all(parts)};
       if (!parts.empty()) result.push_back({step, property, {}, parts});
     }
   }
@@ -105,6 +110,12 @@ std::vector<Goal> TransitionSystem::goals() {
     for (const auto& [place, claims] : steps[step].obligations)
       result.push_back({step, nowhere, place, {all(claims)}});
   }
+  // A goal about generated code fails only along with one that explains the failure better.
+  std::ranges::stable_partition(result, [&](const Goal& goal) {
+    return (goal.property == nowhere ? goal.obligation.first
+                                     : encoding.program.properties[goal.property].span)
+        .somewhere();
+  });
   return result;
 }
 

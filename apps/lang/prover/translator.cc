@@ -67,6 +67,18 @@ bool looks_into_sequence(const Expr& expression) {
   }
 }
 
+/// Whether it is `{m[k] : k IN KEYS(m)}` for a variable of a generated model.
+bool is_set_of_values(const Expr& set) {
+  if (set.op != Op::SetOf || set.binders.size() != 1) return false;
+  const Expr& keys = set.binders[0].value[0];
+  const Expr& member = set.operands[0];
+  return keys.op == Op::Keys && keys.operands[0].op == Op::VariableOf && member.op == Op::At &&
+         member.operands[0].op == Op::VariableOf &&
+         member.operands[0].index == keys.operands[0].index && member.operands[1].op == Op::Local &&
+         member.operands[1].index == set.binders[0].slot && set.operands[1].op == Op::Literal &&
+         set.operands[1].value.truth();
+}
+
 }  // namespace
 
 Symbolic Translator::translate(const Expr& expression) {
@@ -175,8 +187,12 @@ Symbolic Translator::dispatch(const Expr& expression) {
   const std::vector<Expr>& operands = expression.operands;
   if (looks_into_sequence(expression)) return refuse(expression, "the elements of a sequence");
   switch (expression.op) {
-    case Op::Literal:
-      return encoding.universe.value(expression.type, expression.value);
+    case Op::Literal: {
+      Symbolic value = encoding.universe.value(expression.type, expression.value);
+      if (encoding.is_model && expression.type.kind == TypeKind::Bytes)
+        encoding.counting.note_length(value.term, std::ssize(expression.value.bytes()));
+      return value;
+    }
     case Op::Constant:
       return encoding.constants[expression.index];
     case Op::Local:
@@ -187,6 +203,8 @@ Symbolic Translator::dispatch(const Expr& expression) {
     case Op::DefinitionOf:
       return call(expression);
     case Op::Field:
+      // The other fields of a large record need not be copied.
+      if (operands[0].op == Op::Local) return slots.at(operands[0].index).parts[expression.index];
       return translate(operands[0]).parts[expression.index];
     case Op::If: {
       const Term condition = formula(operands[0]);
@@ -227,6 +245,8 @@ Symbolic Translator::dispatch(const Expr& expression) {
       return choice(expression);
     case Op::SetOf:
     case Op::MapOf:
+      if (encoding.is_model && is_set_of_values(expression))
+        return column(translate(operands[0].operands[0]), 1);
       return bindings(expression, 0);
     default:
       return observation(expression);
@@ -308,8 +328,13 @@ Symbolic Translator::element(const Expr& expression) {
     require(whole.parts[0].term, expression, "the option is NONE");
     return whole.parts[1];
   }
-  if (!whole.is_set) return refuse(expression, "the length of Bytes");
   Counting& counting = encoding.counting;
+  if (!whole.is_set) {
+    // In a .mommie program, a literal stands for any value, and so has no length.
+    return encoding.is_model && expression.op == Op::Card
+               ? scalar(Counting::length(whole.term))
+               : refuse(expression, "the length of Bytes");
+  }
   const std::string text = "the CARD in line " + std::to_string(expression.span.begin.line);
   if (expression.op == Op::Card)
     return {.term = counting.size(whole, text), .families = whole.families, .scale = 1};
@@ -323,6 +348,12 @@ Symbolic Translator::element(const Expr& expression) {
     require(has_member(column(whole, 0), key), expression, "the map lacks the key");
     const std::optional<Symbolic> found = lookup(whole, key, absent);
     return found ? *found : refuse(expression, "a lookup in a map whose keys are computed");
+  }
+  if (expression.operands[0].op == Op::Range) {
+    Symbolic member =
+        scalar(arithmetic("+", key.term, formula(expression.operands[0].operands[0])));
+    require(has_member(whole, member), expression, "the set has no such member");
+    return member;
   }
   if (expression.type.kind != TypeKind::Int && expression.type.kind != TypeKind::Principal &&
       expression.type.kind != TypeKind::Bytes && !is_sequence(expression)) {

@@ -16,15 +16,20 @@ namespace {
 using mommie::prover::FailedGoal;
 using ProofVerdict = mommie::prover::Verdict;
 
+bool is_of_model(const ProofResult& result) {
+  return mommie::prover::is_generated_model(result.program);
+}
+
 std::string proof_place(const ProofResult& result, const SourceSpan& span) {
   return fmt::format("{}:{}", file_of(result.program, span, result.source.name), span.begin.line);
 }
 
 std::vector<std::string> proof_assumptions(const ProofResult& result) {
-  std::vector<std::string> lines;
+  std::vector<std::string> lines = result.assumptions;
   for (const SourceSpan& span : assumption_places(result.program))
     lines.push_back(line_with_place(result.source, span));
-  if (!result.report.has_byzantine) lines.emplace_back("no member is Byzantine");
+  if (!result.report.has_byzantine && !is_of_model(result))
+    lines.emplace_back("no member is Byzantine");
   lines.emplace_back("arithmetic on constants does not overflow 64 bits");
   for (const SourceSpan& span : result.report.counters) {
     lines.push_back(proof_place(result, span) + ": the arithmetic does not overflow 64 bits");
@@ -46,7 +51,8 @@ std::vector<std::string> covered_names(const ProofResult& result, bool are_lemma
   std::vector<std::string> names;
   for (const std::uint32_t number : result.report.properties) {
     const mommie::Property& property = result.program.properties[number];
-    if (property.is_lemma == are_lemmas) names.push_back(property.name);
+    if (property.is_lemma == are_lemmas && property.span.somewhere())
+      names.push_back(property.name);
   }
   return names;
 }
@@ -58,6 +64,7 @@ std::vector<std::string> uncovered_names(const ProofResult& result) {
       names.push_back(result.program.properties[i].name);
   }
   for (const mommie::Audit& audit : result.program.audits) names.push_back(audit.name);
+  names.insert(names.end(), result.uncovered.begin(), result.uncovered.end());
   return names;
 }
 
@@ -93,10 +100,12 @@ std::string not_inductive_text(const ProofResult& result) {
     step.insert(step.begin(), line_with_place(result.source, goal.step_span));
   std::string text =
       "not inductive: " + goal_text(goal) + '\n' +
-      proof_section("at", {line_with_place(result.source, goal.span)}) +
+      proof_section("at",
+                    {goal.span.somewhere() ? line_with_place(result.source, goal.span) : ""}) +
       proof_section("constants", example.constants) + proof_section("before", example.before) +
       proof_section("step", step) + proof_section("after", example.after) +
-      "If this cannot happen, exclude it with a LEMMA about the state or an ASSUME about the\n"
+      "If this cannot happen, exclude it with a LEMMA about the state or " +
+      (is_of_model(result) ? "a narrower type for the\n" : "an ASSUME about the\n") +
       "constants. Otherwise the program or the property is wrong.\n";
   if (result.report.has_byzantine && result.program.fault_assumptions.empty()) {
     text +=
@@ -131,8 +140,9 @@ std::string proof_as_text(const ProofResult& result, bool verbose) {
                                   : printable(report.reason)) +
            '\n' + proof_section("open", goals) + proof_section("cause", report.causes) + details +
            overflow_hint(report) +
-           (report.causes.empty()
-                ? ""
+           (report.causes.empty() ? ""
+            : is_of_model(result)
+                ? "Split a property into smaller lemmas.\n"
                 : "Split a property into smaller lemmas, or name those that it needs "
                   "with USING.\n");
   }

@@ -12,6 +12,9 @@ struct ProofResult {
   const mommie::Program& program;
   const SourceText& source;  ///< With its imports.
   mommie::prover::ProofReport report;
+  /// What a generated model assumes, and the properties of its source that it lacks.
+  std::vector<std::string> assumptions{};
+  std::vector<std::string> uncovered{};
 };
 
 std::vector<SourceSpan> assumption_places(const mommie::Program& program);

@@ -15,6 +15,7 @@
 #include "apps/lang/language.h"
 #include "apps/lang/mommie/compile.h"
 #include "apps/parley/language/source_file.h"
+#include "apps/parley/proving/ado_subjects.h"
 #include "apps/parley/proving/mutant_proofs.h"
 #include "apps/parley/proving/proof_report.h"
 #include "apps/parley/proving/z3_process.h"
@@ -43,7 +44,10 @@ std::string selection_error(const mommie::Program& program, const ProveRequest& 
 bool refuse_proof(const ProofResult& result, bool json) {
   Diagnostics diagnostics;
   for (const auto& [span, construct] : result.report.unsupported) {
-    diagnostics.error("M0223", span, "the prover cannot translate " + construct);
+    // Generated code has no place, and repeats what the source does.
+    if (!span.somewhere() && result.report.unsupported.size() > 1) continue;
+    diagnostics.error("M0223", span.somewhere() ? span : result.program.roles.front().span,
+                      "the prover cannot translate " + construct);
   }
   if (result.report.verdict == mommie::prover::Verdict::Contradictory) {
     const std::vector<SourceSpan> places = assumption_places(result.program);
@@ -56,7 +60,28 @@ bool refuse_proof(const ProofResult& result, bool json) {
   return diagnostics.has_errors();
 }
 
-int prove_compiled(const mommie::Program& program, const SourceText& source,
+int exit_code_of(const std::vector<ProofResult>& results) {
+  int code = exit_code::ok;
+  for (const ProofResult& result : results) {
+    if (result.report.verdict == mommie::prover::Verdict::NotInductive)
+      return exit_code::check_failed;
+    if (result.report.verdict != mommie::prover::Verdict::Proved) code = exit_code::undecided;
+  }
+  return code;
+}
+
+/// An .ado source has a report for each ADO and DApp, so its JSON is an array.
+void print_proofs(const std::vector<ProofResult>& results, bool is_ado,
+                  const ProveRequest& request) {
+  std::string text;
+  for (const ProofResult& result : results) {
+    if (!text.empty()) text += request.json ? ',' : '\n';
+    text += request.json ? proof_as_json(result) : proof_as_text(result, request.verbose);
+  }
+  fmt::print("{}", request.json && is_ado ? '[' + text + "]\n" : text);
+}
+
+int prove_subjects(const std::vector<ProofSubject>& subjects, bool is_ado, const SourceText& source,
                    const ProveRequest& request) {
   const ChildReport version = run_child({request.z3, {"--version"}});
   if (!version.output.starts_with("Z3")) {
@@ -74,7 +99,6 @@ int prove_compiled(const mommie::Program& program, const SourceText& source,
     return output;
   };
   mommie::prover::ProofOptions options{.run_solver = run_solver,
-                                       .invariants = request.invariants,
                                        .assumes_no_overflow = request.assumes_no_overflow};
   std::size_t scripts_count = 0;
   bool are_written = true;
@@ -92,23 +116,51 @@ int prove_compiled(const mommie::Program& program, const SourceText& source,
       are_written &= write_output_file(file, script).ok();
     };
   }
-  const ProofResult result{program, source, mommie::prover::prove(program, options)};
-  if (!are_written)
-    return fail(exit_code::io, "cannot write the queries to " + request.queries, request.json);
-  if (refuse_proof(result, request.json)) return exit_code::bad_source;
-  const bool is_proved = result.report.verdict == mommie::prover::Verdict::Proved;
-  if (is_proved && request.mutate) return prove_mutants(result, outputs, request);
-  fmt::print("{}", request.json ? proof_as_json(result) : proof_as_text(result, request.verbose));
-  if (is_proved) return exit_code::ok;
+  std::vector<ProofResult> results;
+  for (const auto& [model, invariants] : subjects) {
+    options.invariants = invariants;
+    results.push_back({model.program,
+                       source,
+                       {.unsupported = model.refusals},
+                       model.assumptions,
+                       model.uncovered});
+    if (model.refusals.empty())
+      results.back().report = mommie::prover::prove(model.program, options);
+    if (!are_written)
+      return fail(exit_code::io, "cannot write the queries to " + request.queries, request.json);
+    if (refuse_proof(results.back(), request.json)) return exit_code::bad_source;
+  }
+  const int code = exit_code_of(results);
+  if (code == exit_code::ok && request.mutate)
+    return prove_mutants(results.front(), outputs, request);
+  print_proofs(results, is_ado, request);
+  if (code == exit_code::ok) return code;
   const std::filesystem::path file = request.file;
   const std::filesystem::path proof =
       file.parent_path() / "proof" / (file.stem() += "_proof.mommie");
-  if (std::error_code ignored; !request.json && std::filesystem::exists(proof, ignored)) {
+  if (std::error_code ignored;
+      !request.json && !is_ado && std::filesystem::exists(proof, ignored)) {
     fmt::print("This program has a file of lemmas. Run: parley prove {}\n",
                shell_word(proof.string()));
   }
-  return result.report.verdict == mommie::prover::Verdict::NotInductive ? exit_code::check_failed
-                                                                        : exit_code::undecided;
+  return code;
+}
+
+int prove_ado(const SourceText& source, const ProveRequest& request) {
+  if (request.mutate)
+    return fail(exit_code::usage, "--mutate needs a .mommie program", request.json);
+  Diagnostics diagnostics;
+  ado::Lemmas lemmas;
+  const ado::CompiledSource compiled = ado::compile_for_proof(source, diagnostics, lemmas);
+  if (!compiled.ok) {
+    say_what_is_wrong(diagnostics.sorted(), split_files(source), request.json);
+    return exit_code::bad_source;
+  }
+  const AdoSubjects selected =
+      select_subjects(compiled.module, std::move(lemmas), request.invariants);
+  if (!selected.error.empty())
+    return fail(exit_code::usage, request.file + ": " + selected.error, request.json);
+  return prove_subjects(selected.subjects, true, source, request);
 }
 
 }  // namespace
@@ -116,8 +168,10 @@ int prove_compiled(const mommie::Program& program, const SourceText& source,
 int prove_program(const ProveRequest& request) {
   const Result<SourceText> file = language::read_source(request.file);
   if (!file) return fail(file.error(), request.json);
+  if (language_of(*file) == Language::Ado) return prove_ado(*file, request);
   if (language_of(*file) != Language::Mommie) {
-    return fail(exit_code::usage, request.file + ": expected a .mommie program", request.json);
+    return fail(exit_code::usage, request.file + ": expected a .mommie program or an .ado source",
+                request.json);
   }
   Diagnostics diagnostics;
   const SourceText source = mommie::with_imports(*file, read_used_file, diagnostics);
@@ -128,7 +182,8 @@ int prove_program(const ProveRequest& request) {
   }
   const std::string error = selection_error(compiled.analysis.program, request);
   if (!error.empty()) return fail(exit_code::usage, request.file + ": " + error, request.json);
-  return prove_compiled(compiled.analysis.program, source, request);
+  return prove_subjects({{{compiled.analysis.program}, request.invariants}}, false, source,
+                        request);
 }
 
 }  // namespace parley

@@ -8,7 +8,8 @@ namespace parley::verbs {
 
 void add_prove(CLI::App& app, Action& action) {
   CLI::App* verb = app.add_subcommand(
-      "prove", "Prove the invariants of a .mommie program for any number of nodes");
+      "prove",
+      "Prove the invariants of a .mommie or .ado source for any number of nodes or clients");
   verb->footer(
       "Example:\n"
       "  parley prove apps/examples/paxos/proof/paxos_proof.mommie\n\n"
@@ -18,7 +19,8 @@ void add_prove(CLI::App& app, Action& action) {
   auto request = std::make_shared<ProveRequest>();
   verb->add_option("file", request->file, "Program")->required();
   verb->add_option("--invariant", request->invariants,
-                   "Prove only this invariant and the lemmas; may be repeated")
+                   "Prove only this invariant and the lemmas; may be repeated. For .ado, also "
+                   "DAPP, ADO or DAPP.INVARIANT")
       ->allow_extra_args(false);
   verb->add_option("--time-limit", request->time_limit,
                    "Stop after this many seconds (default: 120)")

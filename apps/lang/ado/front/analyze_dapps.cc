@@ -51,20 +51,30 @@ void SourceAnalyzer::define_dapp(const DAppSource& source) {
   }
   if (dapp().refines != nowhere) check_refinement(source);
   define_view(source.name.text);
+  // After an error, procedures have no variables that a lemma could name.
+  const bool has_calls =
+      !diagnostics_.has_errors() &&
+      (is_for_proof_ || std::ranges::any_of(source.properties, &syntax::PropertySource::is_lemma));
+  for (std::size_t i = 0; has_calls && i < dapp().procedures.size(); ++i)
+    own_lemmas().calls.push_back(define_call_record(dapp().procedures[i]));
   taken = {{"ENDS", {}}};
   context_ = Context::Property;
   for (const syntax::PropertySource& property : source.properties) {
     const bool is_invariant = property.form == syntax::PropertyForm::Invariant;
+    if (property.is_lemma && !has_calls) continue;
+    is_in_lemma_ = property.is_lemma;
+    const char* keyword = is_in_lemma_ ? "LEMMA " : is_invariant ? "INVARIANT " : "SOMETIMES ";
     claim(taken, property.name);
-    test_names_.emplace(property.name.span,
-                        declare(Symbol::Kind::Property, property.name,
-                                (is_invariant ? "INVARIANT " : "SOMETIMES ") + property.name.text));
+    test_names_.emplace(property.name.span, declare(Symbol::Kind::Property, property.name,
+                                                    keyword + property.name.text));
     Frame frame;
     Scope scope{.frame = &frame, .role = dapp().view_role};
     Expr value = typed(property.parts.front(), scope, boolean(), "a property");
+    if (property.is_lemma && !is_for_proof_) continue;
     add_property(is_invariant ? PropertyKind::Invariant : PropertyKind::Sometimes, property.name,
-                 std::move(value), std::move(frame));
+                 std::move(value), std::move(frame), property.is_lemma);
   }
+  is_in_lemma_ = false;
   context_ = Context::Constant;
   inherit_invariants();
 }
@@ -121,9 +131,10 @@ Expr SourceAnalyzer::part_state(std::uint32_t part, const SourceSpan& span) {
 }
 
 void SourceAnalyzer::add_property(PropertyKind kind, const syntax::Name& name, Expr value,
-                                  Frame frame) {
+                                  Frame frame, bool is_lemma) {
   std::vector<Definition>& definitions = program_.roles[dapp().view_role].definitions;
-  dapp().properties.push_back({kind, name.text, name.span, size_of(definitions)});
+  (is_lemma ? own_lemmas().lemmas : dapp().properties)
+      .push_back({kind, name.text, name.span, size_of(definitions)});
   definitions.push_back({.name = name.text,
                          .span = name.span,
                          .value = std::move(value),
@@ -145,6 +156,7 @@ void SourceAnalyzer::inherit_invariants() {
     if (source == nullptr || !seen.insert(source).second) continue;
     for (std::size_t i = 0; i < source->invariants.size(); ++i) {
       const syntax::Name& name = source->invariants[i].name;
+      if (source->invariants[i].is_lemma && !is_for_proof_) continue;
       if (!may_generate(dapp().parts.size(), first.span)) return;
       Frame frame;
       Scope scope{.frame = &frame};
@@ -157,7 +169,8 @@ void SourceAnalyzer::inherit_invariants() {
       }
       const std::string prefix = names.contains(name.text) ? source->name.text + '_' : "";
       add_property(PropertyKind::Invariant, {distinct_name(names, prefix + name.text), name.span},
-                   std::move(all).value_or(Expr{}), std::move(frame));
+                   std::move(all).value_or(Expr{}), std::move(frame),
+                   source->invariants[i].is_lemma);
     }
   }
 }

@@ -218,8 +218,9 @@ void SourceAnalyzer::define_method(const RoutineSource& source, std::set<std::st
 /// An invariant becomes a definition over the object's state record.
 void SourceAnalyzer::define_invariant(const syntax::PropertySource& source) {
   const ObjectType& object = module_.objects.back();
-  test_names_.emplace(source.name.span, declare(Symbol::Kind::Property, source.name,
-                                                "INVARIANT " + source.name.text));
+  test_names_.emplace(source.name.span,
+                      declare(Symbol::Kind::Property, source.name,
+                              (source.is_lemma ? "LEMMA " : "INVARIANT ") + source.name.text));
   Definition result{.name = object.name + '_' + source.name.text,
                     .span = source.name.span,
                     .parameters_count = 1};
@@ -228,7 +229,8 @@ void SourceAnalyzer::define_invariant(const syntax::PropertySource& source) {
   hidden_slot(scope, "state", record_type(object.state_record));
   result.value = typed(source.parts.front(), scope, boolean(), "an invariant");
   read_from_record(result.value, result.frame);
-  facts_.back().invariants.push_back(add_definition(std::move(result)));
+  const bool is_needed = is_for_proof_ || !source.is_lemma;
+  facts_.back().invariants.push_back(is_needed ? add_definition(std::move(result)) : nowhere);
 }
 
 std::uint32_t SourceAnalyzer::method_named(std::uint32_t object, const Tree& call) {

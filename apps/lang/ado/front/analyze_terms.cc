@@ -177,6 +177,10 @@ Expr SourceAnalyzer::own_call(const Tree& tree, Scope& scope, const Type& expect
     if (length != routine_.lengths.end()) return slot_term(*scope.frame, length->second, tree.span);
   }
   if (definitions_.contains(text) || types_.contains(text)) return call(tree, scope, expected);
+  if ((text == "RUNNING" || text == "LATE") && is_unary && context_ == Context::Property) {
+    return is_in_lemma_ ? calls_in_progress(tree)
+                        : misplaced(tree.span, text + " is allowed only in a LEMMA");
+  }
   if (context_ == Context::Method || context_ == Context::Invariant) {
     const auto is_called = [&](const RoutineSource& one) { return one.name.text == text; };
     if (std::ranges::any_of(facts_.back().source->methods, is_called)) {

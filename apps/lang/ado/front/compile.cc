@@ -45,7 +45,8 @@ void report_once(const Diagnostics& found, Diagnostics& diagnostics) {
 
 }  // namespace
 
-void SourceAnalyzer::analyze_source(const std::vector<std::string>& instances) {
+void SourceAnalyzer::analyze_source(const std::vector<std::string>& instances, Lemmas* lemmas) {
+  is_for_proof_ = lemmas != nullptr;
   program_.name = program_name(text_.name);
   declare_built_in_types();
   declare_types();
@@ -71,6 +72,12 @@ void SourceAnalyzer::analyze_source(const std::vector<std::string>& instances) {
     define_test(source);
   }
   for (const std::string& name : instances) compiled_.instances.push_back(requested_instance(name));
+  if (lemmas != nullptr) {
+    for (std::uint32_t object = 0; object < facts_.size(); ++object) {
+      if (!facts_[object].invariants.empty()) wrapper_of(object);
+    }
+    *lemmas = lemmas_;
+  }
   std::ranges::move(generated_definitions_, std::back_inserter(program_.definitions));
   if (!diagnostics_.has_errors()) find_untyped();
   for (const ObjectType& object : module_.objects) {
@@ -238,17 +245,31 @@ mommie::TokenList tokenize(const SourceText& source, Diagnostics& diagnostics) {
   return list;
 }
 
-CompiledSource compile(const SourceText& source, Diagnostics& diagnostics,
-                       const std::vector<std::string>& instances) {
+namespace {
+
+CompiledSource compile_source(const SourceText& source, Diagnostics& diagnostics,
+                              const std::vector<std::string>& instances, Lemmas* lemmas) {
   Diagnostics of_syntax;
   CompiledSource result{.tokens = tokenize(source, of_syntax)};
   const front::SourceTree tree = front::parse_source(result.tokens, of_syntax);
   // A tree with holes is analyzed for its symbols. Its other errors may follow from the holes.
   Diagnostics found = of_syntax;
-  front::SourceAnalyzer{source, tree, result, found}.analyze_source(instances);
+  front::SourceAnalyzer{source, tree, result, found}.analyze_source(instances, lemmas);
   front::report_once(of_syntax.has_errors() ? of_syntax : found, diagnostics);
   result.ok = !found.has_errors();
   return result;
+}
+
+}  // namespace
+
+CompiledSource compile(const SourceText& source, Diagnostics& diagnostics,
+                       const std::vector<std::string>& instances) {
+  return compile_source(source, diagnostics, instances, nullptr);
+}
+
+CompiledSource compile_for_proof(const SourceText& source, Diagnostics& diagnostics,
+                                 Lemmas& lemmas) {
+  return compile_source(source, diagnostics, {}, &lemmas);
 }
 
 }  // namespace parley::ado

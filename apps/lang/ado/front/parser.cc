@@ -98,6 +98,7 @@ class SourceParser final : syntax::Parser {
       if (accept("shared")) return result.variables.push_back(shared());
       if (at("method")) return result.methods.push_back(routine());
       if (accept("INVARIANT")) return result.invariants.push_back(property(true));
+      if (at_lemma()) return result.invariants.push_back(lemma());
       fault("'shared', 'method' or 'INVARIANT'",
             at_any({"proc", "SOMETIMES"}) ? "only a DApp has '" + peek().text + "'" : "");
       take();
@@ -106,6 +107,15 @@ class SourceParser final : syntax::Parser {
         "the members of the ADO", [&] { return at_top_level(); }, member);
     result.span = since(begin);
     result.tokens_count = at_ - first;
+    return result;
+  }
+
+  syntax::PropertySource lemma() {
+    take();
+    syntax::PropertySource result = property(true);
+    result.is_lemma = true;
+    if (!result.hints.empty())
+      diagnostics_.error("A0011", result.hints[0].span, "USING is not available in an .ado source");
     return result;
   }
 
@@ -166,6 +176,7 @@ class SourceParser final : syntax::Parser {
     while (faulty_ && peek().kind != TokenKind::End && !at("{") && !at_landmark()) take();
     const auto member = [&] {
       if (at("proc")) return result.procedures.push_back(routine());
+      if (at_lemma()) return result.properties.push_back(lemma());
       if (!at_any({"INVARIANT", "SOMETIMES"})) {
         fault("'proc', 'INVARIANT' or 'SOMETIMES'",
               at_any({"shared", "method"}) ? "only an ADO has '" + peek().text + "'" : "");

@@ -11,8 +11,8 @@
 #include <string>
 #include <vector>
 
-#include "apps/lang/ado/compile.h"
 #include "apps/lang/ado/front/flow_graph.h"
+#include "apps/lang/ado/lemmas.h"
 
 namespace parley::ado::front {
 
@@ -27,7 +27,8 @@ class SourceAnalyzer final : Analyzer {
         compiled_(compiled),
         module_(compiled.module) {}
 
-  void analyze_source(const std::vector<std::string>& instances);
+  /// `lemmas` is null unless the source is compiled for a proof.
+  void analyze_source(const std::vector<std::string>& instances, Lemmas* lemmas);
 
  private:
   using Statements = std::span<const StatementSource>;
@@ -206,7 +207,8 @@ class SourceAnalyzer final : Analyzer {
   void define_view(std::string name);
   Expr part_state(std::uint32_t part, const SourceSpan& span);
   Expr invariant_of(std::uint32_t part, std::size_t invariant, Scope& scope);
-  void add_property(PropertyKind kind, const syntax::Name& name, Expr value, Frame frame);
+  void add_property(PropertyKind kind, const syntax::Name& name, Expr value, Frame frame,
+                    bool is_lemma);
   void inherit_invariants();
   std::uint32_t wrapper_of(std::uint32_t object);
   void define_test(const TestSource& source);
@@ -216,6 +218,16 @@ class SourceAnalyzer final : Analyzer {
   void test_expectation(const syntax::TestLine& line, Test& test);
   void test_setting(const syntax::TestLine& line, Test& test, Scope& scope);
   std::uint32_t test_number(const Tree& tree, std::int64_t low, std::int64_t high, Scope& scope);
+
+  // Lemmas (analyze_lemmas.cc).
+  DAppLemmas& own_lemmas() { return lemmas_[module_.dapps.size() - 1]; }
+  std::uint32_t add_record(const std::string& name, const Frame& fields);
+  /// Returns its position. `symbol` is what the name of the field stands for in an editor.
+  std::size_t add_field(std::uint32_t record, Slot field, std::uint32_t symbol = nowhere);
+  CallLayout define_call_record(const Procedure& procedure);
+  void define_branch(const Step& step, CallLayout& layout);
+  /// `RUNNING(procedure)` or `LATE(procedure)`.
+  Expr calls_in_progress(const Tree& tree);
 
   const SourceText& text_;
   const SourceTree& tree_;
@@ -230,7 +242,10 @@ class SourceAnalyzer final : Analyzer {
   std::map<std::string, Named> parts_, labels_;     ///< Of the DApp being analyzed.
   std::map<SourceSpan, std::uint32_t> test_names_;  ///< The symbols that a TEST can name.
   Context context_ = Context::Constant;
-  bool is_generic_ = false;  ///< Type parameters stand for unknown types.
+  bool is_generic_ = false;    ///< Type parameters stand for unknown types.
+  bool is_for_proof_ = false;  ///< Otherwise lemmas are analyzed and dropped.
+  bool is_in_lemma_ = false;   ///< Of a DApp.
+  Lemmas lemmas_;
   Routine routine_;
   Diagnostics muted_;
   std::size_t generated_ = 0;

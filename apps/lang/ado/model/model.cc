@@ -214,7 +214,8 @@ void Builder::declare_object(std::uint32_t part, std::uint32_t index) {
   const Part& source = dapp_.parts[part];
   const ObjectType& type = module_.objects[source.object];
   const std::string name = source.name + (source.is_list ? '[' + std::to_string(index) + ']' : "");
-  ObjectState object{name, part, index, &type, variable(name, initial_state(type))};
+  ObjectState object{name, part, index, &type,
+                     variable(name, initial_state(records_, module_, type))};
   model_.objects.push_back({name, object.committed.index});
 
   bool is_pulled = false;

@@ -7,8 +7,7 @@
 #pragma once
 
 #include "apps/lang/ado/model/model.h"
-#include "apps/lang/ado/model/model_code.h"
-#include "apps/lang/ado/model/model_flow.h"
+#include "apps/lang/ado/model/model_inline.h"
 
 namespace parley::ado::model {
 
@@ -156,13 +155,8 @@ class Builder {
   void leave_in_doubt(Code& code, const Site& site);
 
   // model_objects.cc
-  struct Applied {
-    Expr state;
-    Exprs result;  ///< None or one.
-  };
   Applied apply(Code& code, const ObjectType& type, std::uint32_t method, const Expr& state,
                 const Exprs& arguments);
-  Expr initial_state(const ObjectType& type) const;
   Expr call_record(const ObjectState& object, std::uint32_t method, const Exprs& arguments) const;
   Exprs arguments_in(const ObjectState& object, std::uint32_t method, const Expr& call) const;
   Expr phase(Phase value) const;

@@ -118,7 +118,6 @@ void Builder::run(Code& code, const ClientState& client, const Usage& usage,
                   std::uint32_t transition, const Exprs& values) {
   const Routine& routine = *usage.routine;
   const mommie::Role& role = module_.program.roles[routine.procedure->role];
-  const Flow::Run plan = routine.flow.run_from(transition);
   Exprs variables;
   for (std::uint32_t i = 0; i < role.variables.size(); ++i) {
     const mommie::Variable& one = role.variables[i];
@@ -128,35 +127,14 @@ void Builder::run(Code& code, const ClientState& client, const Usage& usage,
                                                            ? records_.least(one.type)
                                                            : records_.field(usage.locals, field)));
   }
-  const Expr next = code.let("next", integer(0));
-  std::map<std::uint32_t, Exprs> requests;
-  for (const std::uint32_t output : plan.stops) {
-    Exprs& request = requests[output];
-    for (const mommie::Slot& slot : role.outputs[output].parameters) {
-      request.push_back(code.let(slot, records_.least(slot.type)));
+  const auto stop = [&](std::uint32_t output, const Exprs& request) {
+    if (output >= Procedure::first_step_output) {
+      wait(code, {client, usage, output - Procedure::first_step_output}, variables, request);
+    } else {
+      finish(code, client, usage, output == Procedure::return_output ? &request : nullptr);
     }
-  }
-  const Code::OnOutput on_output = [&](std::uint32_t output, const Exprs& sent) {
-    code.assign(next, integer(output));
-    for (std::size_t i = 0; i < sent.size(); ++i) code.assign(requests.at(output)[i], sent[i]);
   };
-  code.include(role, transition, values, variables, on_output);
-  for (const std::uint32_t step : plan.passed) {
-    code.when(equal(next, integer(Procedure::first_step_output + step)), [&] {
-      code.include(role, Procedure::first_step_input + step, {}, variables, on_output);
-    });
-  }
-  for (const auto& entry : requests) {
-    const auto stop = [&] {
-      const std::uint32_t output = entry.first;
-      if (output >= Procedure::first_step_output) {
-        wait(code, {client, usage, output - Procedure::first_step_output}, variables, entry.second);
-      } else {
-        finish(code, client, usage, output == Procedure::return_output ? &entry.second : nullptr);
-      }
-    };
-    requests.size() == 1 ? stop() : code.when(equal(next, integer(entry.first)), stop);
-  }
+  inline_run(code, role, routine.flow, transition, values, variables, stop);
 }
 
 /// Stores the live variables and the request. Every other field gets its least value.

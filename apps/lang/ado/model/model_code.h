@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Writes MOMMIE expressions and transition bodies directly in the IR, and copies the bodies of
-// methods and procedures into them. Nothing here checks types. For the model*.cc files only.
+// methods and procedures into them. Nothing here checks types.
 #pragma once
 
 #include <functional>
@@ -85,6 +85,8 @@ class Code {
         frame_(transition.frame),
         guards_(transition.guards),
         block_(&transition.body) {}
+
+  const Records& records() const { return records_; }
 
   /// Adds a guard, which is evaluated before the body.
   void require(Expr condition) { guards_.push_back(std::move(condition)); }

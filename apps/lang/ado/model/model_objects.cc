@@ -15,33 +15,9 @@ std::size_t first_argument_field(const ObjectType& type, std::uint32_t method) {
 
 }  // namespace
 
-/// `arguments` begin with CALLER. The results refer to locals only.
-Builder::Applied Builder::apply(Code& code, const ObjectType& type, std::uint32_t method,
-                                const Expr& state, const Exprs& arguments) {
-  const mommie::Role& role = module_.program.roles[type.role];
-  Exprs variables;
-  for (std::size_t i = 0; i < role.variables.size(); ++i) {
-    const mommie::Variable& shared = role.variables[i];
-    variables.push_back(code.let({shared.name, shared.type}, records_.field(state, i)));
-  }
-  Exprs result;
-  if (const std::optional<Type>& returned = type.methods[method].result) {
-    result.push_back(code.let({"result", *returned}, records_.least(*returned)));
-  }
-  code.include(role, method, arguments, variables, [&](std::uint32_t, const Exprs& values) {
-    if (!values.empty()) code.assign(result.front(), values.front());
-  });
-  return {records_.make(state.type, std::move(variables)), std::move(result)};
-}
-
-Expr Builder::initial_state(const ObjectType& type) const {
-  Exprs fields;
-  for (const mommie::Variable& shared : module_.program.roles[type.role].variables) {
-    fields.push_back(shared.first);
-  }
-  Expr state = records_.make({TypeKind::Record, type.state_record}, std::move(fields));
-  state.span = type.span;
-  return state;
+Applied Builder::apply(Code& code, const ObjectType& type, std::uint32_t method, const Expr& state,
+                       const Exprs& arguments) {
+  return inline_method(code, module_.program.roles[type.role], method, state, arguments);
 }
 
 Expr Builder::call_record(const ObjectState& object, std::uint32_t method,

@@ -12,7 +12,7 @@
 namespace parley::ado::model {
 
 void Builder::declare_linearizations() {
-  const Expr initial = initial_state(module_.objects[dapp_.refines]);
+  const Expr initial = initial_state(records_, module_, module_.objects[dapp_.refines]);
   mommie::Frame fields{{"state", initial.type}};
   for (const ClientState& client : clients_) {
     fields.push_back({client.name + "_done", {TypeKind::Bool}});
@@ -37,8 +37,8 @@ Expr Builder::is_done(const Expr& linearization, const ClientState& client) cons
 }
 
 /// Runs the specification's method for the client's current call.
-Builder::Applied Builder::specified(Code& code, const Expr& linearization,
-                                    const ClientState& client, const Usage& usage) {
+Applied Builder::specified(Code& code, const Expr& linearization, const ClientState& client,
+                           const Usage& usage) {
   const ObjectType& type = module_.objects[dapp_.refines];
   const auto method =
       std::ranges::find(type.methods, usage.routine->procedure->signature.name, &Signature::name);

@@ -155,6 +155,7 @@ TEST(AdoObjectTest, TheIdentityIgnoresWhatTheObjectDoesNotRun) {
         replaced(text, "CONSTANT Nat UNUSED;", "DEFINE OTHER == 1;"),
         replaced(text, "LIMIT = 3", "LIMIT = 1 + 2"),
         replaced(text, "  method remove", "  INVARIANT Small == stock <= 9;\n  method remove"),
+        replaced(text, "  method remove", "  LEMMA Small == stock <= 9;\n  method remove"),
         text + "DApp D(f: Flag) { proc go() { f.raise()!; } }\nTEST t OF D { UNUSED = 1; a: go(); "
                "}\n"}) {
     EXPECT_EQ(defined(same)->identity(), identity) << same;

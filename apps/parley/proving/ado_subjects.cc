@@ -1,0 +1,59 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/parley/proving/ado_subjects.h"
+
+#include <algorithm>
+#include <set>
+
+#include "apps/text/suggestion.h"
+
+namespace parley {
+namespace {
+
+bool expects_violation(const ado::Module& module, std::size_t dapp, const std::string& property) {
+  return std::ranges::any_of(module.tests, [&](const ado::Test& test) {
+    return test.dapp == dapp && std::ranges::count(test.expected, property) > 0;
+  });
+}
+
+}  // namespace
+
+AdoSubjects select_subjects(const ado::Module& module, ado::Lemmas lemmas,
+                            const std::vector<std::string>& names) {
+  AdoSubjects result;
+  std::vector<std::string> known;
+  std::set<std::string> unused{names.begin(), names.end()};
+  for (std::size_t i = 0; i < module.dapps.size(); ++i) {
+    ado::DApp dapp = module.dapps[i];
+    const auto is_selected = [&](const ado::Property& property) {
+      if (property.kind != mommie::PropertyKind::Invariant) return false;
+      known.push_back(dapp.name + '.' + property.name);
+      const bool is_claimed = !expects_violation(module, i, property.name);
+      bool is_wanted = names.empty() && is_claimed;
+      for (const std::string& name : names) {
+        if (name == property.name || name == known.back() || (name == dapp.name && is_claimed)) {
+          unused.erase(name);
+          is_wanted = true;
+        }
+      }
+      return is_wanted;
+    };
+    std::vector<std::string> uncovered;
+    dapp.properties.clear();
+    for (const ado::Property& property : module.dapps[i].properties)
+      is_selected(property) ? dapp.properties.push_back(property)
+                            : uncovered.push_back(property.name);
+    if (std::ranges::count_if(lemmas[i].lemmas, is_selected) == 0 && dapp.properties.empty())
+      continue;
+    ado::ProofModel model = ado::build_proof_model(module, dapp, lemmas[i]);
+    model.uncovered.insert(model.uncovered.begin(), uncovered.begin(), uncovered.end());
+    result.subjects.push_back({std::move(model)});
+  }
+  if (!unused.empty() && !known.empty()) {
+    result.error = "--invariant: expected " + listed(known) + ", found '" + *unused.begin() + "'";
+  } else if (result.subjects.empty()) {
+    result.error = "expected an INVARIANT or a LEMMA to prove";
+  }
+  return result;
+}
+
+}  // namespace parley

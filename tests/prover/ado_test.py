@@ -1,0 +1,99 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Tests `parley prove` on .ado sources. The arguments and PARLEY_PROOFS are prover_test.py's."""
+import random
+import re
+import shutil
+import tempfile
+import unittest
+from collections import Counter
+from pathlib import Path
+
+import ado_cases as cases
+from prover_test import CAMPAIGN, EXAMPLES, PROGRAMS, check, prove, run
+
+
+def example(name: str) -> str:
+    """A proof says nothing about REFINES or SOMETIMES, so the checker must not either."""
+    return re.sub(r" REFINES \w+|SOMETIMES .*", "", (EXAMPLES / name / f"{name}.ado").read_text())
+
+
+class AdoTest(unittest.TestCase):
+    def write(self, text: str) -> Path:
+        file = Path(tempfile.mkdtemp()) / "example.ado"
+        self.addCleanup(shutil.rmtree, file.parent)
+        file.write_text(text)
+        return file
+
+    def test_examples_are_proved(self) -> None:
+        for name, expected in cases.PROVED.items():
+            status, reports = prove(EXAMPLES / name / f"{name}.ado", *cases.OPTIONS[name])
+            self.assertEqual(status, 0, reports)
+            self.assertEqual({one["program"]: one["invariants"] for one in reports}, expected)
+            self.assertEqual([step for one in reports for step in one["never_fires"]], [])
+            self.assertIn("REFINES", reports[0]["not_covered"])
+            self.assertIn("only the procedures of", reports[0]["assumptions"][1])
+
+    def test_mistakes_have_counterexamples(self) -> None:
+        for name, invariant, old, new in cases.MISTAKES[:None if CAMPAIGN else 3]:
+            with self.subTest(invariant, old=old):
+                file = self.write(example(name).replace(old, new))
+                status, reports = prove(file, "--invariant", invariant, *cases.OPTIONS[name])
+                self.assertEqual(status, 1, reports)
+
+    def test_steps_mean_what_they_mean_to_the_checker(self) -> None:
+        for name, body, right, wrong, claim in cases.BEHAVIOURS:
+            for expected, text in enumerate((right, wrong)):
+                with self.subTest(name, text=text):
+                    file = self.write(
+                        cases.SOURCE.format(body=body, claim=claim).replace("$", text))
+                    checked = check(file)
+                    self.assertEqual(checked.returncode, expected, checked)
+                    status, reports = prove(file)
+                    self.assertEqual(status, expected, reports)
+
+    def test_an_object_takes_any_call(self) -> None:
+        source = ("ADO Even { shared Nat n := 0; shared Nat m := 0; INVARIANT Claim == n != 3;"
+                  "method step(Nat k) { n := m; if (k < 9) { m := 2 * k; } } $ }")
+        for more, expected in (("", 1), ("LEMMA L == m != 3;", 0), ("LEMMA L == m == 0;", 1)):
+            self.assertEqual(prove(self.write(source.replace("$", more)))[0], expected, more)
+
+    def test_refusals_name_the_line(self) -> None:
+        for body, claim, construct in cases.REFUSED:
+            file = self.write(cases.SOURCE.format(body=body, claim=claim))
+            done = run(PROGRAMS / "parley", "prove", file)
+            self.assertEqual(done.returncode, 65, done)
+            self.assertRegex(done.stderr, rf"{construct}.*\n.*example.ado:{12 if body else 13}:")
+
+    def test_no_violated_random_source_is_proved(self) -> None:
+        outcomes: Counter[tuple[int, int]] = Counter()
+        for seed in range(CAMPAIGN // 5 or 6):
+            file = self.write(cases.random_source(seed))
+            pair = check(file).returncode, prove(file)[0]
+            self.assertNotEqual(pair, (1, 0), file.read_text())
+            self.assertLessEqual(set(pair), {0, 1, 3}, file.read_text())
+            outcomes[pair] += 1
+        print(f"random sources, by the exit codes of check and prove: {dict(outcomes)}")
+        self.assertTrue(outcomes[0, 0] and outcomes[1, 1])
+
+    def test_no_violated_mutant_is_proved(self) -> None:
+        for name, subject, test in (("kvlock", "KVLock", "two_clients"),
+                                    ("kvlock", "KVLockRetry", "retry"),
+                                    ("replicated_commit", "TM", "recovery"))[:3 if CAMPAIGN else 1]:
+            mutants = list(cases.mutants(example(name)))
+            random.Random(1).shuffle(mutants)
+            outcomes: Counter[int] = Counter()
+            for text in mutants:
+                file = self.write(text)
+                if check(file, "--test", test).returncode != 1:
+                    continue
+                status = prove(file, "--invariant", subject, *cases.OPTIONS[name])[0]
+                self.assertIn(status, (1, 3), text)
+                outcomes[status] += 1
+                if outcomes.total() > CAMPAIGN // 100:
+                    break
+            print(f"{subject}: violated mutants, by the exit code of prove: {dict(outcomes)}")
+            self.assertGreater(outcomes[1], 0)
+
+
+if __name__ == "__main__":
+    unittest.main()
