@@ -11,9 +11,9 @@ PROVED = {
     "replicated_commit": {"TM": ["Voted", "Atomic", "Decided", "NoOverdraft"],
                           "RM": ["NoOverdraft"]},
 }
-OPTIONS = {"kvlock": [], "replicated_commit": ["--assume-no-overflow"]}
+OPTIONS: dict[str, list[str]] = {"kvlock": [], "replicated_commit": ["--assume-no-overflow"]}
 
-# Example, invariant, old text, new text. Only the campaign runs those after the first three.
+# Example, invariant, old text, new text. Only the campaign runs those after the first two.
 MISTAKES = [
     ("kvlock", "KVLock.Mutex", "release()!", "release()+"),
     ("kvlock", "KVLockAbort.NoLeak", "", ""),

@@ -34,7 +34,7 @@ class AdoTest(unittest.TestCase):
             self.assertIn("only the procedures of", reports[0]["assumptions"][1])
 
     def test_mistakes_have_counterexamples(self) -> None:
-        for name, invariant, old, new in cases.MISTAKES[:None if CAMPAIGN else 3]:
+        for name, invariant, old, new in cases.MISTAKES[:None if CAMPAIGN else 2]:
             with self.subTest(invariant, old=old):
                 file = self.write(example(name).replace(old, new))
                 status, reports = prove(file, "--invariant", invariant, *cases.OPTIONS[name])

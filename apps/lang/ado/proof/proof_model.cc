@@ -89,6 +89,7 @@ void ProofBuilder::declare_part(const Part& part) {
         operation(Op::MapOf, {.kind = TypeKind::Map, .arguments = {number, first.type}}, {first});
     first.binders.push_back(
         {nowhere, {operation(Op::Range, set_of(number), {integer(0), predecessor(length)})}});
+    first.binders.front().value.front().span = part.span;
   }
   parts_.push_back(variable(part.name, std::move(first)));
 }
