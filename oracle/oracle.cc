@@ -39,6 +39,17 @@ bool outlives(const MapChange& change, const Map& map) {
          !map.part_of(change.component).empty();
 }
 
+/// Whether the retained member starts the next generation with this call. If its protocols no
+/// longer stall, it does not need its store.
+bool resumes(const OracleCall& call, const Map& map) {
+  return std::ranges::any_of(call.changes, [&](const MapChange& change) {
+    if (!outlives(change, map) || !map.retains(change.component)) return false;
+    if (change.kind == MapChangeKind::Lead)
+      return change.epoch.value > map.life_of(change.component);
+    return change.epoch == store_is_intact || !stalls(call.shape);
+  });
+}
+
 /// The next word as a number.
 bool take_number(std::string_view& words, std::uint32_t& number) {
   const char* const end = words.data() + words.size();
@@ -63,16 +74,26 @@ void Oracle::change(const OracleCall& call) {
   Hierarchy* const hierarchy = opened(call);
   if (hierarchy == nullptr) return;
   const bool is_operator = call.shape == any_shape;
-  const bool fits = is_operator || hierarchy->map.shape() == call.shape;
+  const Map& map = hierarchy->map;
+  const bool fits = is_operator || map.misfit(call.self, call.shape) == Misfit::None;
+  // Only between two generations can a map take other protocols or more levels.
+  if (Map::is_sound(call.shape) && (!fits || Map::levels_for(call.shape) > map.levels())) {
+    if (resumes(call, map)) {
+      *hierarchy = {map.successor(call.shape)};
+      hierarchy->map.apply(call.changes);  // At once, so that no other component becomes full.
+      return;
+    }
+    if (fits && hierarchy->is_deserted()) *hierarchy = {map.successor(call.shape)};
+  }
+  if (fits && (grows(call.shape) || grows(map.shape()))) hierarchy->map.grow(call.shape.components);
   fits ? hierarchy->take(call) : hierarchy->refuse(call);
   // Whoever closes an older map has what it wanted: the changes are in a later one.
   if ((is_operator || call.closes == hierarchy->map.number()) && !hierarchy->waiting.empty()) {
-    hierarchy->map.apply(hierarchy->waiting);
+    hierarchy->map.apply(hierarchy->waiting, is_operator ? std::optional{call.self} : std::nullopt);
     hierarchy->waiting.clear();
   }
   // What its members had in common goes with the last of them.
-  const bool is_deserted = hierarchy->map.present() == 0 && hierarchy->waiting.empty();
-  if (fits || !is_deserted || !Map::is_sound(call.shape)) return;
+  if (fits || !hierarchy->is_deserted() || !Map::is_sound(call.shape)) return;
   *hierarchy = {hierarchy->map.successor(call.shape)};
   hierarchy->take(call);
 }
@@ -117,9 +138,10 @@ OracleAnswer Oracle::answer(const OracleCall& call) const {
     return {.misfit = Map::is_sound(call.shape) ? Misfit::None : Misfit::OtherSize};
   }
   const Hierarchy& hierarchy = *found->second;
-  if (hierarchy.map.shape() != call.shape && call.shape != any_shape) {
+  const Misfit misfit = hierarchy.map.misfit(call.self, call.shape);
+  if (misfit != Misfit::None && call.shape != any_shape) {
     return {.map = hierarchy.map.number(),
-            .misfit = misfit_of(call.shape, hierarchy.map.shape()),
+            .misfit = misfit,
             .changes_wait = !hierarchy.waiting.empty(),
             .life = hierarchy.map.life_of(call.self)};
   }

@@ -60,6 +60,7 @@ class Oracle final : public Object {
     std::vector<MapChange> waiting{};
     std::map<PrincipalId, HierarchyShape> strangers{};
 
+    bool is_deserted() const { return map.present() == 0 && waiting.empty(); }
     void take(const OracleCall& call);
     void refuse(const OracleCall& call);
     void write(Writer& out) const;

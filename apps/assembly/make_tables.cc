@@ -19,6 +19,8 @@
 #include "core/kernel/clock_drift.h"
 #include "core/kernel/dapp_factory.h"
 #include "core/kernel/loss_ports.h"
+#include "core/kernel/open_membership.h"
+#include "core/kernel/program_lineage.h"
 #include "core/kernel/recovery/history_exchange.h"
 #include "core/kernel/routing/stage_router.h"
 #include "core/kernel/wires.h"
@@ -103,7 +105,22 @@ EngineSpec with_marks(EngineSpec spec, bool is_canonical) {
   return spec;
 }
 
-/// nullopt: there is no port of that name.
+/// See core/kernel/open_membership.h. A revision has one epoch in which members wait, and one
+/// after.
+Membership membership_of(const ProgramEntry& program, const PrincipalSet& members,
+                         const Deployment& deployment) {
+  Membership membership{.epoch = Epoch{1}, .members = members};
+  if (const PrincipalSet* const waiting = group_constant(program, waiting_constant)) {
+    membership.epoch = Epoch{2 * deployment.revision + (waiting->empty() ? 1 : 0)};
+    membership.members -= *waiting;
+    for (PrincipalId node{0}; node.value < deployment.principals.size(); ++node.value) {
+      if (!membership.members.contains(node)) membership.learners.insert(node);
+    }
+  }
+  membership.order = membership.members.members();
+  return membership;
+}
+
 /// Fills the tables step by step; stops at the first error.
 class TablesBuilder {
  public:
@@ -384,11 +401,13 @@ class TablesBuilder {
     if (!topology) return topology.error();
     const RoleEngine engine =
         engines_.instances.contains(entry.name) ? engines_.program : &run_role;
+    const bool stalls = entry.definition != nullptr && entry.definition->stalls();
+    const AgentEngine agents = stalls ? &run_stalling_agents : &run_agents;
     InstanceRoute route{.id = entry.instance,
                         .name = entry.name,
                         .create =
-                            [program, engine, config = entry.program.config, hash = tables_->hash,
-                             checks = checks_bodies_,
+                            [program, engine, agents, config = entry.program.config,
+                             hash = tables_->hash, checks = checks_bodies_,
                              topology = *topology](PrincipalId self, Component* application) {
                               return program->create(
                                   {.self = self,
@@ -397,7 +416,7 @@ class TablesBuilder {
                                    .hash = hash,
                                    .engine = engine,
                                    .checks_bodies = checks,
-                                   .agents = &run_agents,
+                                   .agents = agents,
                                    .topology = topology.factory == nullptr ? nullptr : &topology});
                             },
                         .store = entry.store,
@@ -405,11 +424,11 @@ class TablesBuilder {
                         .layout = entry.layout};
     route.code = code_of_program(entry, tables_->deployment, *tables_->catalogue);
     assign_roles(program->roles(entry.program.config), route);
-    Membership membership{.epoch = Epoch{1}};
-    for (const RoleMembers& role : route.roles) membership.members |= role.members;
-    membership.order = membership.members.members();
-    route.hosts = membership.members - tables_->deployment.removed();
-    route.membership = std::make_shared<const Membership>(std::move(membership));
+    PrincipalSet members;
+    for (const RoleMembers& role : route.roles) members |= role.members;
+    route.hosts = members - tables_->deployment.removed();
+    route.membership =
+        std::make_shared<const Membership>(membership_of(entry, members, tables_->deployment));
     if (component != nullptr) {
       route.create_component = [component, config = entry.component.config](PrincipalId self) {
         return component->create(self, config);

@@ -2,6 +2,7 @@
 #include "apps/assembly/plugin_uses.h"
 
 #include "apps/checkers/trace/config_codec.h"
+#include "core/kernel/open_membership.h"
 #include "core/kernel/program_lineage.h"
 
 namespace parley {
@@ -64,7 +65,8 @@ std::uint64_t code_of_program(const ProgramEntry& program, const Deployment& dep
   return fingerprint(written([&](Writer& out) {
     out.text(program.definition == nullptr ? program.program.name : program.definition->digest());
     out.text(build_in(catalogue, PARLEY_KIND_PROGRAM, program.program.name));
-    write_config(out, program.program.config);
+    const bool is_open = open_members(program, deployment, catalogue) != nullptr;
+    write_config(out, is_open ? constants_without_members(program) : program.program.config);
     out.text(program.component.name);
     out.text(build_in(catalogue, PARLEY_KIND_COMPONENT, program.component.name));
     write_config(out, program.component.config);

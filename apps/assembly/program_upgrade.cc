@@ -5,6 +5,7 @@
 
 #include "apps/assembly/runners/role_succession.h"
 #include "core/kernel/log_entry.h"
+#include "core/kernel/open_membership.h"
 
 namespace parley {
 namespace {
@@ -62,7 +63,7 @@ std::string upgrade_obstacle(const ProgramEntry& was, const Catalogue& before,
     if (std::string why = now.definition->obstacle(*was.definition); !why.empty()) return why;
   }
   // The Oracle decides who is in a hierarchy.
-  if (!now.topology.empty()) return {};
+  if (!now.topology.empty() || group_constant(now, waiting_constant) != nullptr) return {};
   const auto members = &RoleMembers::members;
   const bool has_same_members = std::ranges::equal(
       before.program(was.program.name)->roles(was.program.config),

@@ -82,6 +82,12 @@ void Node::State::reload(const Reload& reload) {
       start(each, settings, resumed);
   }
   resume(resumed);
+  for (const InstanceRoute& route : tables->instances) {
+    if (route.roles.empty() || !route.hosts.contains(self)) continue;
+    // Only an open membership has more than one epoch.
+    if (hosted(route.id)->membership->epoch != route.membership->epoch)
+      membership_changed({route.id, route.membership});
+  }
 }
 
 }  // namespace parley

@@ -36,6 +36,8 @@ class ProgramDefinition {
 
   /// Of all in the source that can affect a run.
   virtual std::string digest() const = 0;
+  /// Whether it has a [durable(stall)] property.
+  virtual bool stalls() const { return false; }
   /// Why this program cannot take over the state of `earlier`; empty if it can.
   virtual std::string obstacle(const ProgramDefinition& earlier) const = 0;
   /// The names of what `earlier` stores and this program lacks. Precondition: no obstacle.

@@ -67,7 +67,12 @@ std::unique_ptr<Machine> run_agents(AgentSpec spec) {
   return std::make_unique<AgentMachine>(std::move(spec));
 }
 
-AgentMachine::Plan::Plan(AgentSpec given) : spec(std::move(given)), ports(spec.protocols) {
+std::unique_ptr<Machine> run_stalling_agents(AgentSpec spec) {
+  return std::make_unique<AgentMachine>(std::move(spec), true);
+}
+
+AgentMachine::Plan::Plan(AgentSpec given, bool stalls)
+    : spec(std::move(given)), ports(spec.protocols) {
   stack = {.protocols = spec.protocols,
            .topology = spec.topology.factory,
            .config = spec.topology.config,
@@ -79,11 +84,12 @@ AgentMachine::Plan::Plan(AgentSpec given) : spec(std::move(given)), ports(spec.p
            .protocols = fingerprint_of(spec.protocols),
            .topology = spec.topology.fingerprint,
            .capabilities = spec.component != nullptr ? capability_answers : 0};
+  if (stalls) shape.capabilities |= oracle::capability_stalls;
   shape_digest = digest_of(shape);
 }
 
-AgentMachine::AgentMachine(AgentSpec spec)
-    : plan_(std::make_shared<const Plan>(std::move(spec))),
+AgentMachine::AgentMachine(AgentSpec spec, bool stalls)
+    : plan_(std::make_shared<const Plan>(std::move(spec), stalls)),
       stack_(plan_->stack, plan_->spec.self),
       oracle_(oracle_options(plan_->spec, plan_->shape), plan_->spec.topology.domain),
       neighbours_(silence_min(plan_->spec.topology.detector), plan_->shape.fanout,
@@ -167,37 +173,72 @@ void AgentMachine::step(const Input& input, Effects& effects) {
                  [&](const Answered& answered) { on_answered(answered, effects); },
                  [&](const TimerFired& fired) { on_timer(fired.timer, effects); },
                  [](const Drawn&) { PARLEY_ASSERT(false && "this machine draws nothing"); },
-                 [](const MembershipChanged&) {},  // Maps say who is there.
+                 [&](const MembershipChanged& changed) {
+                   if (!has_oracle()) return;
+                   set_members(*changed.membership);
+                   join_if_listed(effects);
+                 },
              },
              input);
+  const auto is_for_unknown_node = [&](const Effect& effect) {
+    const auto* const send = std::get_if<Send>(&effect);
+    return send != nullptr && !known_nodes_.contains(send->to);
+  };
+  const auto first = effects.begin() + static_cast<std::ptrdiff_t>(before);
+  effects.erase(std::remove_if(first, effects.end(), is_for_unknown_node), effects.end());
   keep(before, effects);
+}
+
+/// The first epoch is that of the deployment file. Later ones come from revisions, and only once
+/// every node runs a release whose Oracle can grow a map.
+void AgentMachine::set_members(const Membership& membership) {
+  if (membership.epoch <= Epoch{1}) return;
+  components_ = membership.members;
+  known_nodes_ = membership.members | membership.learners;
+  oracle_.allow_growth();
+  neighbours_.add_components(components_);
+  detours_.set_components(components_);
+  detours_.configure(hosts_in(part_) | rejoin_.awaited());
+}
+
+void AgentMachine::join_if_listed(Effects& effects) {
+  if (!components_.contains(plan_->spec.self) || std::exchange(has_begun_, true)) return;
+  oracle_.begin(effects);
+  set_timer(timer_beat, plan_->spec.topology.detector.heartbeat, effects);
 }
 
 /// Effect: what is [durable] is in the store before anybody hears what follows from it.
 void AgentMachine::keep(std::size_t before, Effects& effects) {
-  if (!stack_.has_more_to_keep()) return;
+  const bool has_new_life =
+      std::exchange(kept_life_, oracle_.stored_life()) != oracle_.stored_life();
+  if (!stack_.has_more_to_keep() && !has_new_life) return;
   Bytes now;
   stack_.keep(now);
   // Without an Oracle it matters that the component was here.
   const bool is_news = kept_ ? *kept_ != now : !now.empty() || !has_oracle();
-  if (!is_news) return;
+  if (!is_news && !has_new_life) return;
   // One snapshot, which takes the place of the one before.
+  Snapshot snapshot{LogIndex{1}, {SharedBytes{now}}};
+  if (kept_life_ != 0)
+    snapshot.chunks.push_back(written([&](Writer& out) { out.varint(kept_life_); }));
   effects.insert(effects.begin() + static_cast<std::ptrdiff_t>(before),
-                 Persist{Snapshot{LogIndex{1}, {SharedBytes{now}}}});
+                 Persist{std::move(snapshot)});
   kept_ = std::move(now);
 }
 
 void AgentMachine::on_start(const Start& start, Effects& effects) {
   const std::vector<Bytes>& kept = start.recovered.snapshot_chunks;
   if (!kept.empty()) stack_.recover(kept_.emplace(kept.front()));
+  if (kept.size() > 1) kept_life_ = Reader{kept[1]}.varint();
+  oracle_.recover(kept_life_);
   const bool was_here = !kept.empty() || !start.recovered.records.empty();
   Surface surface{*this, effects};
   stack_.start(surface);
   if (plan_->spec.component != nullptr) blank_ = plan_->spec.component->snapshot();
   set_timer(timer_tick, plan_->stack.period, effects);
   if (has_oracle()) {
-    oracle_.begin(effects);
-    return set_timer(timer_beat, plan_->spec.topology.detector.heartbeat, effects);
+    if (start.membership != nullptr) set_members(*start.membership);
+    return join_if_listed(effects);
   }
   if (was_here) return effects.push_back(Note{&properties_notes::stays_out});
   std::vector<MapChange> joins;
@@ -238,7 +279,7 @@ void AgentMachine::on_greeting(PrincipalId from, Reader& in, Effects& effects) {
   if (!in.finished()) return;
   const Epoch own = level < part_.size() ? part_[level]->epoch : Epoch{};
   if (epoch < own) return greet(from, level, effects);
-  if (epoch > own && has_oracle() && !delays_rejoin_) oracle_.hurry(level, effects);
+  if (epoch > own && has_begun_ && !delays_rejoin_) oracle_.hurry(level, effects);
 }
 
 void AgentMachine::greet(PrincipalId to, std::uint32_t level, Effects& effects) {
@@ -277,7 +318,7 @@ void AgentMachine::on_submit(const Submit& submit, Effects& effects) {
 
 /// Effect: nobody has to find out that it is gone. It is, once the Oracle says so.
 void AgentMachine::on_leave(RequestId request, Effects& effects) {
-  const bool is_first = has_oracle() && !leaving_ && !is_gone_;
+  const bool is_first = has_begun_ && !leaving_ && !is_gone_;
   if (!is_first) return effects.push_back(Reply{request, SharedBytes{}});
   leaving_ = request;
   oracle_.leave(effects);
@@ -401,7 +442,7 @@ void AgentMachine::on_beat(Effects& effects) {
 bool AgentMachine::may_suspect() const {
   const std::uint32_t isolated = detours_.isolated_for();
   const bool is_full = progress_.counts_from(0);
-  const bool is_tie = is_full && plan_->spec.components.size() == 2;
+  const bool is_tie = is_full && components_.size() == 2;
   if (isolated < Detours::unreachable_after || is_tie) return true;
   const TopologyUse& use = plan_->spec.topology;
   const std::int64_t between_questions =

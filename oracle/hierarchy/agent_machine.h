@@ -23,6 +23,8 @@ namespace parley {
 
 /// An AgentEngine.
 std::unique_ptr<Machine> run_agents(AgentSpec spec);
+/// The AgentEngine for protocols with a [durable(stall)] property.
+std::unique_ptr<Machine> run_stalling_agents(AgentSpec spec);
 
 /// hierarchy_health.h has the text for each of these.
 enum class ComponentHealth : std::uint8_t {
@@ -41,7 +43,7 @@ enum class ComponentHealth : std::uint8_t {
 
 class AgentMachine final : public Machine {
  public:
-  explicit AgentMachine(AgentSpec spec);
+  explicit AgentMachine(AgentSpec spec, bool stalls = false);
 
   void step(const Input& input, Effects& effects) override;
   void encode(StateWriter& out) const override;
@@ -59,7 +61,7 @@ class AgentMachine final : public Machine {
   class Surface;
   /// What copies share.
   struct Plan {
-    explicit Plan(AgentSpec given);
+    Plan(AgentSpec given, bool stalls);
     AgentSpec spec;
     AgentPorts ports;
     StackPlan stack{};
@@ -68,6 +70,8 @@ class AgentMachine final : public Machine {
   };
 
   void on_start(const Start& start, Effects& effects);
+  void set_members(const Membership& membership);
+  void join_if_listed(Effects& effects);
   void on_deliver(const Deliver& deliver, Effects& effects);
   void on_greeting(PrincipalId from, Reader& in, Effects& effects);
   void on_removed(Effects& effects);
@@ -90,6 +94,8 @@ class AgentMachine final : public Machine {
   bool is_silent() const { return has_oracle() && !oracle_.has_lease(); }
 
   std::shared_ptr<const Plan> plan_;
+  PrincipalSet components_ = plan_->spec.components;
+  PrincipalSet known_nodes_ = components_;  ///< A map may name nodes of a later revision.
   Stack stack_;
   Oracles oracle_;
   Neighbours neighbours_;
@@ -99,10 +105,12 @@ class AgentMachine final : public Machine {
   StateLossWatch losses_{};
   HierarchyPart part_{};
   std::optional<Bytes> kept_{};  ///< What the store has; none: it is new.
-  Bytes blank_{};                ///< What the application's side was at the start.
+  std::uint64_t kept_life_ = 0;
+  Bytes blank_{};  ///< What the application's side was at the start.
   /// By level: heartbeats for which it has been a candidate there.
   std::vector<std::uint32_t> follows_{};
   std::optional<RequestId> leaving_{};  ///< Who asked it to go, until the others know.
+  bool has_begun_ = false;              ///< It has asked the Oracle to admit it.
   bool is_gone_ = false;
   bool was_excluded_ = false;
   bool delays_rejoin_ = false;

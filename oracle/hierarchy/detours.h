@@ -43,6 +43,10 @@ class Detours {
 
   Detours(PrincipalId self, const PrincipalSet& components);
 
+  /// Call `configure` afterwards.
+  void set_components(const PrincipalSet& components) {
+    components_ = components - PrincipalSet{self_};
+  }
   /// Sets the hosts that are probed once a message is sent to them, and forgets all other routes.
   void configure(const PrincipalSet& hosts);
   /// Starts to probe `host` if it is one of the configured hosts.

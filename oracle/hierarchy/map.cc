@@ -34,17 +34,52 @@ bool Map::is_sound(const HierarchyShape& shape) {
          shape.components <= position_mask && shape.levels <= levels_max;
 }
 
-Map::Map(const HierarchyShape& shape) : shape_(shape), lives_(shape.components) {
+std::uint32_t Map::levels_for(const HierarchyShape& shape) {
   PARLEY_ASSERT(is_sound(shape));
-  std::uint32_t width = shape.components;
-  do {
-    width = (width + shape.fanout - 1) / shape.fanout;
-    levels_.emplace_back(width);
-  } while (width > 1 || levels_.size() < shape.levels);
+  std::uint32_t levels = 1;
+  for (std::uint64_t span = shape.fanout; span < shape.components; span *= shape.fanout) ++levels;
+  return std::max(levels, shape.levels);
+}
+
+Map::Map(const HierarchyShape& shape) : Map(shape, levels_for(shape)) {}
+
+Map::Map(const HierarchyShape& shape, std::uint32_t levels) : shape_(shape), levels_(levels) {
+  make_room();
+}
+
+void Map::make_room() {
+  if (grows(shape_)) shape_.levels = levels();  // They no longer follow from the size.
+  lives_.resize(shape_.components);
+  std::uint32_t last = shape_.components - 1;
+  for (std::uint32_t level = 0; level < levels(); ++level) {
+    last = group_of(level, last);
+    levels_[level].resize(last + 1);
+  }
+}
+
+std::uint32_t Map::capacity() const {
+  std::uint64_t places = fanout_max;
+  for (std::uint32_t level = 1; level < levels(); ++level)
+    places = std::min<std::uint64_t>(places * shape_.fanout, position_mask);
+  return static_cast<std::uint32_t>(places);
+}
+
+void Map::grow(std::uint32_t components) {
+  shape_.capabilities |= capability_grows;
+  shape_.components = std::clamp(components, shape_.components, capacity());
+  make_room();
+}
+
+Misfit Map::misfit(PrincipalId component, HierarchyShape shape) const {
+  if (!grows(shape) && !grows(shape_)) return misfit_of(shape, shape_);
+  if (!is_sound(shape) || component.value >= capacity()) return Misfit::OtherSize;
+  shape.components = shape_.components;
+  shape.levels = shape_.levels;
+  if (grows(shape) != grows(shape_)) shape.capabilities ^= capability_grows;
+  return misfit_of(shape, shape_);
 }
 
 Map Map::successor(const HierarchyShape& shape) const {
-  PARLEY_ASSERT(present_ == 0);
   Map next{shape};
   next.epochs_before_ = number_;
   next.number_ = number_;
@@ -55,7 +90,8 @@ Map Map::successor(const HierarchyShape& shape) const {
 /// The next map while it is made: copies of the entities that change, level by level.
 class Map::Changing {
  public:
-  explicit Changing(Map& map) : map_(map), drafts_(map.levels_.size()) {}
+  Changing(Map& map, std::optional<PrincipalId> evicted)
+      : map_(map), evicted_(evicted), drafts_(map.levels_.size()) {}
 
   void add(const MapChange& change) {
     const bool is_here = change.component.value < map_.shape_.components;
@@ -63,7 +99,7 @@ class Map::Changing {
     if (!is_here && change.kind != MapChangeKind::Suspect) return;
     switch (change.kind) {
       case MapChangeKind::Join:
-        return join(change.component, change.life);
+        return join(change.component, change.life, change.epoch == store_is_intact);
       case MapChangeKind::Leave:
         return leave(change.component, change.life);
       case MapChangeKind::Suspect:
@@ -97,7 +133,8 @@ class Map::Changing {
       if (now != nullptr) entity = *now;
       entity.id = entity_id(level, position);
       const bool is_root = level + 1 == drafts_.size();
-      entity.parent = is_root ? entity.id : entity_id(level + 1, position / map_.shape_.fanout);
+      entity.parent =
+          is_root ? entity.id : entity_id(level + 1, map_.group_of(level + 1, position));
     }
     return found->second;
   }
@@ -107,24 +144,30 @@ class Map::Changing {
                         [&](const EntityMember& one) { return one.id == member; });
   }
 
-  void join(PrincipalId component, std::uint64_t life) {
+  bool is_retained(PrincipalId component) const {
+    return component != evicted_ && (component == resumed_ || map_.retains(component, removed_));
+  }
+
+  void join(PrincipalId component, std::uint64_t life, bool has_its_store) {
     if (life <= map_.lives_[component.value]) return;
-    remove(component);  // Its life before is over, whether or not anybody noticed.
+    if (!has_its_store && is_retained(component)) return;
     map_.lives_[component.value] = life;
-    add_candidate(component, component);
+    begin_life(component, component);
   }
 
   /// Effect: that life is over, and all before. Its own join, if it comes late, is one of them.
   void leave(PrincipalId component, std::uint64_t life) {
     std::uint64_t& latest = map_.lives_[component.value];
-    if (life != 0 && life < latest) return;
+    if ((life != 0 && life < latest) || is_retained(component)) return;
     latest = std::max(latest, life);
     remove(component);
   }
 
-  void add_candidate(PrincipalId component, PrincipalId host) {
+  void begin_life(PrincipalId component, PrincipalId host) {
+    if (is_retained(component)) resumed_ = component;
+    remove(component);  // Its life before is over, whether or not anybody noticed.
     joined_.insert(host);
-    Draft& home = draft(0, component.value / map_.shape_.fanout);
+    Draft& home = draft(0, map_.group_of(0, component.value));
     home.entity.members.push_back({component_entity(component), host, false});
     home.reconfigured = true;
     ++map_.present_;
@@ -132,17 +175,14 @@ class Map::Changing {
 
   /// Effect: the host acts for the domain. If that goes on as it was, it is as full as before.
   void lead(const MapChange& change) {
-    Draft& home = draft(0, change.component.value / map_.shape_.fanout);
+    Draft& home = draft(0, map_.group_of(0, change.component.value));
     const auto found = find(home.entity, component_entity(change.component));
     const bool is_there = found != home.entity.members.end();
     std::uint64_t& life = map_.lives_[change.component.value];
     if (change.life < life || (change.life == life && is_there)) return;
     const bool goes_on = is_there && change.epoch.value <= life;
     life = change.life;
-    if (!goes_on) {
-      remove(change.component);
-      return add_candidate(change.component, change.host);
-    }
+    if (!goes_on) return begin_life(change.component, change.host);
     if (found->host == change.host) return;
     found->host = change.host;
     home.reconfigured = true;
@@ -150,18 +190,20 @@ class Map::Changing {
   }
 
   void remove(PrincipalId component) {
-    Draft& home = draft(0, component.value / map_.shape_.fanout);
+    Draft& home = draft(0, map_.group_of(0, component.value));
     const auto found = find(home.entity, component_entity(component));
     if (found == home.entity.members.end()) return;
     home.entity.members.erase(found);
     home.reconfigured = true;
     --map_.present_;
+    if (stalls(map_.shape_)) removed_.insert(component);
   }
 
   bool is_below(PrincipalId component, EntityId entity) const {
+    if (is_component(entity)) return entity == component_entity(component);
     std::uint32_t position = component.value;
     for (std::uint32_t level = 0; level <= level_of(entity); ++level)
-      position /= map_.shape_.fanout;
+      position = map_.group_of(level, position);
     return position == position_of(entity);
   }
 
@@ -172,8 +214,8 @@ class Map::Changing {
       return;
     }
     const auto component = map_.hosted_by(change.component);
-    if (!component || !is_below(*component, change.entity)) return;
-    Entity& home = draft(0, component->value / map_.shape_.fanout).entity;
+    if (!component || !is_below(*component, change.entity) || is_retained(*component)) return;
+    Entity& home = draft(0, map_.group_of(0, component->value)).entity;
     const auto found = find(home, component_entity(*component));
     // Somebody else may act for the domain by now.
     if (found != home.members.end() && found->host == change.component) remove(*component);
@@ -196,9 +238,11 @@ class Map::Changing {
     auto& members = entity.members;
     if (entity.epoch.value == 0 && !draft.reconfigured) return;  // Still nobody was ever here.
     const auto is_full = [](const EntityMember& member) { return member.full; };
-    const bool renewed = !members.empty() && std::none_of(members.begin(), members.end(), is_full);
+    // The next generation starts from the store of the last full member, and from no other.
+    const bool resumes = resumed_ && is_below(*resumed_, entity.id);
+    const bool renewed = resumes || (!members.empty() && std::ranges::none_of(members, is_full));
     if (renewed) {
-      for (EntityMember& member : members) member.full = true;
+      for (EntityMember& member : members) member.full = !resumes || is_below(*resumed_, member.id);
     }
     if (!members.empty() && !members.front().full) {
       const auto leader = std::find_if(members.begin(), members.end(), is_full);
@@ -217,7 +261,7 @@ class Map::Changing {
 
   void tell_parent(std::uint32_t level, std::uint32_t position, const Entity& entity,
                    bool renewed) {
-    Draft& above = draft(level + 1, position / map_.shape_.fanout);
+    Draft& above = draft(level + 1, map_.group_of(level + 1, position));
     const auto found = find(above.entity, entity.id);
     const bool was_there = found != above.entity.members.end();
     if (entity.members.empty()) {
@@ -238,13 +282,17 @@ class Map::Changing {
   }
 
   Map& map_;
+  std::optional<PrincipalId> evicted_;
+  std::optional<PrincipalId> resumed_;  ///< The retained member, if it has joined again.
+  PrincipalSet removed_;
   std::vector<std::map<std::uint32_t, Draft>> drafts_;
   std::set<PrincipalId> joined_;
 };
 
-std::vector<SharedEntity> Map::apply(std::span<const MapChange> changes) {
+std::vector<SharedEntity> Map::apply(std::span<const MapChange> changes,
+                                     std::optional<PrincipalId> evicted) {
   ++number_;
-  Changing next{*this};
+  Changing next{*this, evicted};
   // Who speaks for itself is believed more than who did not hear it.
   for (const bool suspicions : {false, true}) {
     for (const MapChange& change : changes) {
@@ -277,7 +325,7 @@ std::optional<PrincipalId> Map::hosted_by(PrincipalId host) const {
 
 /// Null: it is not there.
 const EntityMember* Map::seat_of(PrincipalId component) const {
-  const SharedEntity home = entity(entity_id(0, component.value / shape_.fanout));
+  const SharedEntity home = entity(entity_id(0, group_of(0, component.value)));
   if (home == nullptr) return nullptr;
   const auto found =
       std::find_if(home->members.begin(), home->members.end(),
@@ -293,7 +341,7 @@ HierarchyPart Map::part_of(PrincipalId component) const {
   const PrincipalId host = seat->host;
   std::uint32_t position = component.value;
   for (std::uint32_t level = 0; level < levels_.size(); ++level) {
-    position /= shape_.fanout;
+    position = group_of(level, position);
     const SharedEntity above = entity(entity_id(level, position));
     if (above == nullptr) break;
     const bool hosts =
@@ -312,7 +360,7 @@ bool Map::is_full(PrincipalId component) const {
   EntityId member = component_entity(component);
   std::uint32_t position = component.value;
   for (std::uint32_t level = 0; level < levels_.size(); ++level) {
-    position /= shape_.fanout;
+    position = group_of(level, position);
     const SharedEntity above = entity(entity_id(level, position));
     if (above == nullptr) return false;
     const auto found = std::find_if(above->members.begin(), above->members.end(),
@@ -321,6 +369,19 @@ bool Map::is_full(PrincipalId component) const {
     member = above->id;
   }
   return true;
+}
+
+bool Map::retains(PrincipalId component, const PrincipalSet& removed) const {
+  return stalls(shape_) && is_full(component) && !removed.contains(component) &&
+         !has_full_component(entity_id(levels() - 1, 0), removed | PrincipalSet{component});
+}
+
+bool Map::has_full_component(EntityId member, const PrincipalSet& except) const {
+  if (is_component(member)) return !except.contains(PrincipalId{member.value});
+  const SharedEntity group = entity(member);
+  return group != nullptr && std::ranges::any_of(group->members, [&](const EntityMember& one) {
+           return one.full && has_full_component(one.id, except);
+         });
 }
 
 std::vector<SharedEntity> Map::lost_entities() const {
@@ -362,7 +423,8 @@ std::optional<Map> Map::read(Reader& in) {
   const HierarchyShape shape = detail::read_shape(in);
   // Everybody has at least one byte below, so that a short snapshot makes no large map.
   if (!in.ok() || !is_sound(shape) || shape.components > in.remaining()) return std::nullopt;
-  Map map{shape};
+  Map map{shape, grows(shape) ? shape.levels : levels_for(shape)};
+  if (map.levels() == 0 || shape.components > map.capacity()) return std::nullopt;
   map.number_ = in.varint();
   map.epochs_before_ = in.varint();
   for (std::uint64_t& life : map.lives_) life = in.varint();
@@ -377,19 +439,21 @@ std::optional<Map> Map::read(Reader& in) {
 
 void Map::read_entity(Reader& in, std::uint32_t level, std::uint32_t position) {
   Entity entity{.id = entity_id(level, position), .parent = entity_id(level, position)};
-  if (level + 1 < levels_.size()) entity.parent = entity_id(level + 1, position / shape_.fanout);
+  if (level + 1 < levels_.size())
+    entity.parent = entity_id(level + 1, group_of(level + 1, position));
   entity.epoch = Epoch{in.varint()};
   if (entity.epoch.value == 0) return;
   entity.view = in.varint();
   entity.renewed = Epoch{in.varint()};
   const std::uint64_t members = in.varint();
-  if (members > shape_.fanout) in.fail();
+  const std::size_t width = entity.is_root() && grows(shape_) ? fanout_max : shape_.fanout;
+  if (members > width) in.fail();
   for (std::uint64_t i = 0; i < members && in.ok(); ++i) {
     EntityMember member;
     member.id = EntityId{detail::read_u32(in)};
     member.host = PrincipalId{detail::read_u32(in)};
     member.full = in.flag();
-    const bool is_here = position_of(member.id) / shape_.fanout == position &&
+    const bool is_here = position_of(member.id) / width == position &&
                          is_component(member.id) == (level == 0) &&
                          (level == 0 || level_of(member.id) + 1 == level);
     if (!is_here || member.host.value >= limits::principals_count_max) in.fail();

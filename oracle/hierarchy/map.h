@@ -8,6 +8,9 @@
 // full and leads; it is hosted where its first member is. An entity that has no full member
 // left makes all its members full and is a candidate itself (Properties Framework, rule J3), at
 // a cold start up to the root. Epochs grow with every change of members, hosts or order.
+//
+// A map that grows keeps its levels, because a new root would not have the state of the old one.
+// The root takes up to fanout_max members instead.
 #pragma once
 
 #include <cstdint>
@@ -16,6 +19,7 @@
 
 #include "core/api/oracle.h"
 #include "core/base/assert.h"
+#include "oracle/hierarchy/shape_flags.h"
 
 namespace parley::oracle {
 
@@ -24,9 +28,14 @@ class Map {
   /// Precondition: is_sound(shape).
   explicit Map(const HierarchyShape& shape);
   static bool is_sound(const HierarchyShape& shape);
-  /// The same map in another shape; numbers, epochs and lives go on. Precondition: as above, and
-  /// nobody is in it.
+  /// An empty map in another shape; numbers, epochs and lives go on. Precondition: as above.
   Map successor(const HierarchyShape& shape) const;
+  /// Why a component with that shape cannot be in this map.
+  Misfit misfit(PrincipalId component, HierarchyShape shape) const;
+  /// Makes room for so many components, as far as the root can take them. No entity changes.
+  void grow(std::uint32_t components);
+  /// How many levels a new map of that shape has. Precondition: is_sound(shape).
+  static std::uint32_t levels_for(const HierarchyShape& shape);
 
   const HierarchyShape& shape() const { return shape_; }
   /// Grows with every map, from 1: that of nobody.
@@ -35,7 +44,13 @@ class Map {
   /// Effect: the next map, with these changes in their order. What is out of date has no
   /// effect: a suspicion or promotion of an earlier epoch, a join of an earlier life. Returns
   /// the entities that have a new configuration, from the first level upwards.
-  std::vector<SharedEntity> apply(std::span<const MapChange> changes);
+  /// An operator may have `evicted` a component, which is then not retained.
+  std::vector<SharedEntity> apply(std::span<const MapChange> changes,
+                                  std::optional<PrincipalId> evicted = {});
+
+  /// Whether it is the last full member of a hierarchy that stalls. It can then neither leave nor
+  /// be excluded, and it can join again only with its store.
+  bool retains(PrincipalId component) const { return retains(component, {}); }
 
   /// Null: nobody is in it.
   SharedEntity entity(EntityId id) const;
@@ -63,6 +78,15 @@ class Map {
 
  private:
   class Changing;
+  Map(const HierarchyShape& shape, std::uint32_t levels);
+  void make_room();
+  std::uint32_t capacity() const;
+  /// The position of the entity on `level` that the member at that position belongs to.
+  std::uint32_t group_of(std::uint32_t level, std::uint32_t member) const {
+    return level + 1 == levels() ? 0 : member / shape_.fanout;
+  }
+  bool retains(PrincipalId component, const PrincipalSet& removed) const;
+  bool has_full_component(EntityId member, const PrincipalSet& except) const;
   std::optional<PrincipalId> hosted_by(PrincipalId host) const;
   const EntityMember* seat_of(PrincipalId component) const;
   void read_entity(Reader& in, std::uint32_t level, std::uint32_t position);

@@ -37,6 +37,8 @@ class Neighbours {
                       PrincipalSet components = {})
       : silence_min_(silence_min), fanout_(fanout), components_(std::move(components)) {}
 
+  /// Those that were removed may still be in the map, so they are called too.
+  void add_components(const PrincipalSet& components) { components_ |= components; }
   /// Effect: these are the neighbours; whom it knows already keeps its past.
   void configure(const HierarchyPart& part, PrincipalId self);
   /// Returns whether it was called.

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "core/api/call.h"
+#include "oracle/hierarchy/shape_flags.h"
 
 namespace parley {
 namespace {
@@ -29,6 +30,19 @@ void OracleClient::begin(Effects& effects) {
   reports_.clear();
   closes_ = false;
   hurry(effects);
+}
+
+void OracleClient::allow_growth() {
+  options_.shape.capabilities |= oracle::capability_grows;
+}
+
+void OracleClient::join(std::uint64_t previous_life, Effects& effects) {
+  MapChange own{.kind = MapChangeKind::Join, .component = options_.self, .life = previous_life + 1};
+  if (oracle::stalls(options_.shape) && stored_life_ >= previous_life) {
+    own.epoch = oracle::store_is_intact;
+    stored_life_ = own.life;
+  }
+  enter(own, effects);
 }
 
 void OracleClient::enter(const MapChange& own, Effects& effects) {
@@ -100,15 +114,16 @@ OracleClient::News OracleClient::on_answer(RequestId request, ByteView bytes, Ef
   map_ = answer->map;
   misfit_ = answer->misfit;
   if (leaves_) {
-    const bool is_there = !answer->part.empty() || answer->changes_wait;
+    // The Oracle may retain the component although it has applied the change.
+    const bool is_there =
+        (!answer->part.empty() && !oracle::stalls(options_.shape)) || answer->changes_wait;
     if (!is_there || misfit_ != Misfit::None) return News::Left;
     // Others closed the map that it wanted to close.
     ask(effects);
     return News::None;
   }
   if (life_ == 0) {
-    enter({.kind = MapChangeKind::Join, .component = options_.self, .life = answer->life + 1},
-          effects);
+    join(answer->life, effects);
     return News::None;
   }
   if (misfit_ != Misfit::None) {
@@ -136,6 +151,11 @@ OracleClient::News OracleClient::take(const OracleAnswer& answer) {
   if (answer.part.empty()) return News::Removed;
   part_ = answer.part;
   std::erase_if(reports_, [&](const MapChange& change) { return is_settled(change); });
+  if (oracle::stalls(options_.shape)) {
+    stored_life_ = life_;
+    // A suspicion that had no effect was of the retained member, and must not exclude it later.
+    if (!hurries_ && !answer.changes_wait) std::erase_if(reports_, is_suspicion);
+  }
   closes_ = std::any_of(reports_.begin(), reports_.end(), is_suspicion);
   hurries_ = hurries_ || closes_;
   return News::Part;
@@ -176,6 +196,7 @@ bool OracleClient::is_settled(const MapChange& change) const {
 void OracleClient::encode(StateWriter& out) const {
   out.varint(life_);
   out.varint(map_);
+  if (oracle::stalls(options_.shape)) out.varint(stored_life_);
   out.varint(part_.size());
   for (const SharedEntity& entity : part_) detail::write_entity(out, *entity);
   out.varint(reports_.size());

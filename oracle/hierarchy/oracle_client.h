@@ -52,6 +52,13 @@ class OracleClient {
   /// Returns whether the lease is over with this.
   bool on_timer(TimerId timer);
 
+  /// Call before `begin`, with the `stored_life` of the component's previous run.
+  void recover(std::uint64_t life) { stored_life_ = life; }
+  /// The latest life whose [durable] properties are in the component's store. The owner stores it
+  /// with them, before the effects of the step. It stays 0 unless the hierarchy stalls.
+  std::uint64_t stored_life() const { return stored_life_; }
+  void allow_growth();
+
   bool has_lease() const { return has_lease_; }
   const HierarchyPart& part() const { return part_; }
   std::uint64_t map() const { return map_; }
@@ -59,6 +66,7 @@ class OracleClient {
   void encode(StateWriter& out) const;
 
  private:
+  void join(std::uint64_t previous_life, Effects& effects);
   void ask(Effects& effects);
   void extend_lease(Effects& effects);
   News take(const OracleAnswer& answer);
@@ -68,6 +76,7 @@ class OracleClient {
   std::uint32_t beats_between_;  ///< Two questions, when nothing happens.
   std::uint64_t life_ = 0;       ///< 0: the Oracle is asked which one was the last.
   std::uint64_t map_ = 0;        ///< The latest that is known.
+  std::uint64_t stored_life_ = 0;
   Misfit misfit_ = Misfit::None;
   HierarchyPart part_{};
   std::vector<MapChange> reports_{};

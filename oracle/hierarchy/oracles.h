@@ -49,6 +49,13 @@ class Oracles {
   /// Returns whether the component must be silent from now on.
   bool on_timer(TimerId timer);
 
+  void recover(std::uint64_t life) { home_.recover(life); }
+  std::uint64_t stored_life() const { return home_.stored_life(); }
+  void allow_growth() {
+    home_.allow_growth();
+    if (above_) above_->allow_growth();
+  }
+
   bool has_lease() const { return home_.has_lease() && (!acts_above() || above_->has_lease()); }
   HierarchyPart part() const;
   std::uint64_t map() const { return home_.map(); }  ///< Of its own domain.

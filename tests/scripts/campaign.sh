@@ -8,7 +8,7 @@ readonly simulated=(
   tests/sim/kv_{collections,queues}.toml)
 
 verb_campaign() {
-  (($# == 1)) || [[ ${1:-} =~ ^(experiments|limits|steady|storms|tlc)$ ]] ||
+  (($# == 1)) || [[ ${1:-} =~ ^(experiments|hierarchy|limits|steady|storms|tlc)$ ]] ||
     fail "campaign takes one name; see ./dev help"
   verb_setup
   case $1 in
@@ -28,6 +28,7 @@ verb_campaign() {
       ensure_packages cvc5
       PARLEY_PROOFS=${PARLEY_PROOFS:-2000} test_prover
       ;;
+    hierarchy) campaign_hierarchy "${@:2}" ;;
     limits) campaign_limits "${@:2}" ;;
     steady) campaign_steady "${@:2}" ;;
     experiments) campaign_experiments "${@:2}" ;;
@@ -303,6 +304,13 @@ campaign_steady() {
   configure_gcc
   compile build every_plugin bench_steady
   build/bin/bench_steady "$@"
+}
+
+campaign_hierarchy() {
+  ensure_packages python3
+  configure_gcc
+  compile build parley parley_node parley_language_module every_plugin
+  python3 -B -u tests/compatibility/hierarchy.py build "$@"
 }
 
 campaign_limits() {

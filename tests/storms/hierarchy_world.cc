@@ -10,6 +10,22 @@ namespace {
 
 constexpr std::uint64_t settling_step = 100;  ///< Between two looks at whether it is settled.
 
+checks::ProtocolChecks checks_in_use(const Protocols& protocols, const HierarchyOptions& options) {
+  return options.checks.empty() ? checks::of_protocols(protocols) : options.checks;
+}
+
+std::uint32_t capabilities_for(const checks::ProtocolChecks& all) {
+  const auto stalls = [](const auto& checks) { return checks != nullptr && checks->stalls; };
+  return std::ranges::any_of(all, stalls) ? oracle::capability_stalls : 0;
+}
+
+MapChange join_with_store(std::uint32_t node, std::uint64_t life) {
+  return {.kind = MapChangeKind::Join,
+          .component = PrincipalId{node},
+          .life = life,
+          .epoch = oracle::store_is_intact};
+}
+
 }  // namespace
 
 /// What happens to one node.
@@ -99,7 +115,9 @@ HierarchyWorld::HierarchyWorld(const Protocols& protocols, const TopologyFactory
                                const Config& config, const HierarchyOptions& options)
     : options_(options),
       random_(options.seed),
-      map_({.fanout = options.fanout, .components = options.nodes}),
+      map_({.fanout = options.fanout,
+            .components = options.nodes,
+            .capabilities = capabilities_for(checks_in_use(protocols, options))}),
       ports_(protocols),
       plan_{.protocols = protocols,
             .topology = &topology,
@@ -107,8 +125,7 @@ HierarchyWorld::HierarchyWorld(const Protocols& protocols, const TopologyFactory
             .period = std::chrono::milliseconds{options.period},
             .token_bytes_max = options.token_bytes_max},
       nodes_(options.nodes),
-      trial_(protocols, options.checks.empty() ? checks::of_protocols(protocols) : options.checks,
-             stage(), options.seed) {}
+      trial_(protocols, checks_in_use(protocols, options), stage(), options.seed) {}
 
 PrincipalSet HierarchyWorld::everybody() const {
   PrincipalSet members;
@@ -245,7 +262,7 @@ MapChange HierarchyWorld::start(std::uint32_t index) {
   Surface surface{*this, index};
   node.stack->start(surface);
   tick(index, node.life, random_.below(options_.period));
-  return {.kind = MapChangeKind::Join, .component = self, .life = node.life};
+  return join_with_store(index, node.life);
 }
 
 void HierarchyWorld::tick(std::uint32_t node, std::uint64_t life, std::uint64_t delay) {
@@ -362,8 +379,7 @@ void HierarchyWorld::configure(std::uint32_t index) {
   if (!part.empty()) return;
   // It was taken for dead, and joins again; one of its joins may still be on its way.
   trial_.on_excluded(index);
-  const MapChange join{
-      .kind = MapChangeKind::Join, .component = PrincipalId{index}, .life = ++nodes_[index].life};
+  const MapChange join = join_with_store(index, ++nodes_[index].life);
   tick(index, join.life, random_.below(options_.period));
   later(options_.oracle_delay_max, [this, join] { change({join}); });
 }

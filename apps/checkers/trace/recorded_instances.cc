@@ -3,6 +3,7 @@
 
 #include <utility>
 #include "apps/checkers/trace/settings_codec.h"
+#include "core/kernel/open_membership.h"
 
 namespace parley {
 namespace {
@@ -13,6 +14,8 @@ using trace_forms::write_list;
 using trace_forms::write_use;
 
 constexpr int field_depth_max = 256;
+/// It takes the place of an instance number, and precedes the open membership of one program.
+constexpr std::uint16_t open_members_tag = 0xFFFF;
 
 void write_field_layouts(Writer& out, const std::vector<FieldLayout>& fields) {
   write_list(out, fields, [&](const FieldLayout& field) {
@@ -131,6 +134,14 @@ void select_entries(Reader& in, std::vector<Entry>& entries) {
   }
 }
 
+void read_open_members(Reader& in, Deployment& deployment) {
+  const auto count = static_cast<std::uint32_t>(deployment.principals.size());
+  const auto program = std::ranges::find(deployment.programs, in.text(), &ProgramEntry::name);
+  const PrincipalSet members = in.principals(count);
+  const PrincipalSet waiting = in.principals(count);
+  if (program != deployment.programs.end()) set_open_members(*program, members, waiting);
+}
+
 }  // namespace
 
 void write_instances(Writer& out, const Deployment& deployment) {
@@ -143,6 +154,14 @@ void write_instances(Writer& out, const Deployment& deployment) {
   write_entry_names(out, deployment.programs);
   write_entry_names(out, deployment.dapps);
   for (const InstanceId id : deployment.founded) out.u16(id.value);
+  for (const ProgramEntry& program : deployment.programs) {
+    const PrincipalSet* const waiting = group_constant(program, waiting_constant);
+    if (waiting == nullptr) continue;
+    out.u16(open_members_tag);
+    out.text(program.name);
+    out.principals(program.program.config.group(components_constant));
+    out.principals(*waiting);
+  }
 }
 
 void read_instances(Reader& in, Deployment& deployment) {
@@ -157,7 +176,14 @@ void read_instances(Reader& in, Deployment& deployment) {
   select_entries(in, deployment.programs);
   select_entries(in, deployment.dapps);
   deployment.founded.clear();
-  while (in.ok() && in.remaining() > 0) deployment.founded.push_back(InstanceId{in.u16()});
+  while (in.ok() && in.remaining() > 0) {
+    const std::uint16_t number = in.u16();
+    if (number == open_members_tag) {
+      read_open_members(in, deployment);
+    } else {
+      deployment.founded.push_back(InstanceId{number});
+    }
+  }
 }
 
 }  // namespace parley

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "apps/control/revision/code_rollout.h"
+#include "core/kernel/open_membership.h"
 #include "core/kernel/wires.h"
 
 namespace parley::revision {
@@ -102,6 +103,30 @@ void connect_dapps(const Revision& revision, Deployment& deployment) {
   }
 }
 
+/// The last file decides the members, also at a node that still runs earlier code. New ones wait
+/// for the first step, after which every node knows them.
+void assign_open_members(const Revision& revision, const std::vector<Contents>& files,
+                         Deployment& deployment) {
+  const Contents& last = files.back();
+  if (!revision.histories && !revision.documents.back().plugins.contains(all_pinned)) return;
+  const bool is_at_first_step =
+      files.size() > 1 && revision.step() != nullptr && revision.steps_done == 0;
+  for (ProgramEntry& program : deployment.programs) {
+    const PrincipalSet* const members =
+        open_members(*last.deployment.program(program.instance), last.deployment, *last.catalogue);
+    if (members == nullptr) continue;
+    PrincipalSet waiting;
+    if (is_at_first_step) {
+      waiting = *members & revision.nodes_in(NodeStage::Joining);
+      const ProgramEntry* const was = files[files.size() - 2].deployment.program(program.instance);
+      const PrincipalSet* const before =
+          was == nullptr ? nullptr : group_constant(*was, components_constant);
+      if (before != nullptr) waiting |= *members - *before;
+    }
+    set_open_members(program, *members, waiting);
+  }
+}
+
 }  // namespace
 
 Numbering numbering_for(const Document& document) {
@@ -159,6 +184,7 @@ Result<Contents> compose(const Revision& revision, const DocumentReader& read,
   Contents composed{{}, catalogue, files.back().plugins};
   if (const std::optional<std::uint64_t> earlier = revision.earlier_code(process))
     composed.catalogue = use_earlier_code(revision, files[*earlier], result, *catalogue);
+  assign_open_members(revision, files, result);
   if (Status connected = connect_masters(result); !connected) return connected.error();
   connect_dapps(revision, result);
   result.revision = revision.number;

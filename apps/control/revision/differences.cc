@@ -7,6 +7,7 @@
 #include "apps/control/file_path.h"
 #include "apps/service/resp_settings.h"
 #include "core/kernel/dapp_factory.h"
+#include "core/kernel/open_membership.h"
 #include "core/kernel/program_lineage.h"
 
 namespace parley::revision {
@@ -130,16 +131,18 @@ ProgramDifferences differences(const ProgramEntry& was, const Contents& before,
   // The name of the file is part of a directory's record.
   if (file_stem(was.program.name) != file_stem(now.program.name))
     return {true, "it becomes another program"};
+  const PrincipalSet* const from = open_members(was, before.deployment, *before.catalogue);
+  const PrincipalSet* const to = open_members(now, after.deployment, *after.catalogue);
+  const bool changes_members = from != nullptr && to != nullptr && *from != *to;
+  if (changes_members && (*from & *to).empty())
+    return {true, "it keeps none of its nodes; replace them in two steps"};
   if (was.program.name == now.program.name &&
       code_of_program(was, before.deployment, *before.catalogue) ==
           code_of_program(now, after.deployment, *after.catalogue))
-    return {};
+    return {.changes_members = changes_members};
   if (!now.topology.empty() && now.wires.empty())
     return {true, "without an Oracle, no component can rejoin its hierarchy"};
-  if (!now.topology.empty() && was.program.config != now.program.config &&
-      now.definition != nullptr)
-    return {true, "its components change"};
-  return {true, upgrade_obstacle(was, *before.catalogue, now, *after.catalogue)};
+  return {true, upgrade_obstacle(was, *before.catalogue, now, *after.catalogue), changes_members};
 }
 
 bool is_same_dapp(const DAppEntry& was, const DAppEntry& now) {

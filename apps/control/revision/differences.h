@@ -38,7 +38,8 @@ std::string replay_obstacle(const DefinedObject& was, const DefinedObject& now);
 std::string describe_upgrade(const Plugin& was, const Plugin& now);
 struct ProgramDifferences {
   bool changes_code = false;
-  std::string obstacle{};  ///< Why it would have to start empty.
+  std::string obstacle{};        ///< Why it would have to start empty.
+  bool changes_members = false;  ///< Of an open membership, which needs no restart.
 };
 
 ProgramDifferences differences(const ProgramEntry& was, const Contents& before,

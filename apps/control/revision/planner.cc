@@ -415,8 +415,12 @@ class Planner {
   bool continues_program(const ProgramEntry& now) {
     const ProgramEntry* const was = running_.deployment.program(id_of(now.name));
     if (was == nullptr || !has_same_wires(was->wires, now.wires)) return false;
-    const ProgramDifferences found = differences(*was, running_, now, wanted_);
+    ProgramDifferences found = differences(*was, running_, now, wanted_);
     const PrincipalSet stopped = nodes_listing(survey_, &LocalFacts::suspended, was->instance);
+    if (found.changes_members && !pins_builds_)
+      found = {true, "its nodes can change only if all are known to run this release"};
+    if (found.changes_members && is_listed(request_.deletes, now.name)) return false;
+    if (found.changes_members) add_step(StepKind::Adopt, "change the nodes of program " + now.name);
     if (!found.changes_code) return stopped.empty() || !is_listed(request_.deletes, now.name);
     if (!found.obstacle.empty()) program_obstacles_[now.name] = " (" + found.obstacle + ')';
     if (!found.obstacle.empty() || !pins_builds_ || is_listed(request_.deletes, now.name))

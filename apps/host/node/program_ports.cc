@@ -76,12 +76,15 @@ ProgramPorts::ProgramPorts(const Tables& tables, PrincipalId self, Driver& drive
 
 void ProgramPorts::follow_tables() {
   const std::vector<PrincipalEntry>& nodes = tables_.deployment.principals;
+  const bool has_new_names = principals_.size() < nodes.size();
   while (principals_.size() < nodes.size()) principals_.push_back(nodes[principals_.size()].name);
   for (auto later = played_.begin(); later != played_.end();) {
     const auto each = later++;
-    if (const InstanceRoute* const route = tables_.instance(each->first)) {
-      if (each->second.code != route->code) renew(each->second, *route);
+    const InstanceRoute* const route = tables_.instance(each->first);
+    if (route != nullptr && route->role_of(self_) != nullptr) {
+      if (each->second.code != route->code || has_new_names) renew(each->second, *route);
       each->second.route = route;
+      each->second.role = route->role_of(self_);
     } else {
       answer_waiting(each->second);
       retired_.insert(played_.extract(each));
@@ -96,7 +99,8 @@ void ProgramPorts::follow_tables() {
   }
 }
 
-/// The program has other code now. Clients that follow its outputs keep their places.
+/// The program has other code, or there are more nodes. Clients that follow its outputs keep their
+/// places.
 void ProgramPorts::renew(Played& played, const InstanceRoute& route) const {
   for (Event& event : played.events) {
     if (event.json.empty()) event.json = event_json("output", words_of(played, event.told));
@@ -104,7 +108,6 @@ void ProgramPorts::renew(Played& played, const InstanceRoute& route) const {
   Played next = play(route);
   played.code = next.code;
   played.is_upgraded = true;
-  played.role = route.role_of(self_);
   played.syntax = std::move(next.syntax);
   played.transitions = std::move(next.transitions);
   played.declares_ports = next.declares_ports;

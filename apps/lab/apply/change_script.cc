@@ -6,6 +6,7 @@
 #include "apps/control/revision/electorate.h"
 #include "apps/lab/redis/redis_workload.h"
 #include "apps/lab/world/workload.h"
+#include "core/kernel/open_membership.h"
 
 namespace parley::changes {
 namespace {
@@ -37,6 +38,19 @@ void add_instances(Deployment& all, const Deployment& next) {
   std::ranges::copy(next.links, std::back_inserter(all.links));
   std::ranges::copy(next.authentication, std::back_inserter(all.authentication));
   std::ranges::copy(next.non_repudiation, std::back_inserter(all.non_repudiation));
+}
+
+/// Gives the program, and its Oracles, the nodes that they have in the next revision as well.
+void add_members(Deployment& all, const ProgramEntry& program, const Deployment& next) {
+  ProgramEntry& combined = *std::ranges::find(all.programs, program.name, &ProgramEntry::name);
+  set_open_members(combined,
+                   combined.program.config.group(components_constant) |
+                       program.program.config.group(components_constant),
+                   {});
+  for (ObjectEntry& oracle : all.objects) {
+    if (std::ranges::count(program.wires, oracle.instance, &Wire::to) > 0)
+      oracle.standby |= next.object(oracle.instance)->hosts() - oracle.hosts();
+  }
 }
 
 /// Whether each node of the next revision that runs already can change to it.
@@ -127,10 +141,13 @@ void ChangeScript::include(const Deployment& first, const revision::Contents& ne
     const auto is_gone = [&](const Wire& wire) {
       return next.deployment.object(wire.to) == nullptr;
     };
-    if (next.deployment.program(program.instance) == nullptr ||
-        std::ranges::any_of(program.wires, is_gone) || !next.deployment.removed().empty() ||
-        (!program.wires.empty() && next.deployment.principals.size() > first.principals.size()))
+    const ProgramEntry* const later = next.deployment.program(program.instance);
+    const bool continues = later != nullptr && std::ranges::none_of(program.wires, is_gone);
+    if (continues && open_members(*later, next.deployment, *next.catalogue) != nullptr) {
+      add_members(all_instances_, *later, next.deployment);
+    } else if (!continues || !next.deployment.removed().empty()) {
       keeps_programs_ = false;
+    }
   }
   add_instances(all_instances_, next.deployment);
   for (const ObjectEntry& object : first.objects) {

@@ -35,7 +35,8 @@ class ChangeScript {
   const DeploymentVersion& combined() const { return combined_; }
   /// Whether the instance of the first file keeps its data and its methods until the end.
   bool keeps(InstanceId instance) const { return kept_.contains(instance); }
-  /// Whether all programs keep running on the same nodes, with the same objects.
+  /// Whether all programs keep running with the same objects, and all but hierarchies on the same
+  /// nodes.
   bool keeps_programs() const { return keeps_programs_; }
   /// Whether every revision can do without any one node.
   bool is_redundant() const { return is_redundant_; }

@@ -12,10 +12,13 @@ void Model::for_each_initial(const Visit& visit) {
   // The answers to the questions of all components multiply before the search sees any limit.
   constexpr std::size_t initial_states_max = 4'096;
   const std::uint32_t everybody = (1U << test_.components) - 1;
+  const HierarchyShape shape{.fanout = test_.fanout,
+                             .components = test_.components,
+                             .capabilities = protocol_.stalls() ? oracle::capability_stalls : 0};
   for (std::uint32_t absent = 0; absent < everybody; ++absent) {
     if (static_cast<std::uint32_t>(std::popcount(absent)) > test_.joins) continue;
     std::vector<State> states(1);
-    states.front().oracle = oracles_.founded({test_.fanout, test_.components}, absent);
+    states.front().oracle = oracles_.founded(shape, absent);
     for (std::uint32_t component = 0; component < test_.components; ++component) {
       states.front().components.push_back({components_.unstarted(component)});
     }
@@ -49,6 +52,7 @@ void Model::change_membership(const State& state, std::uint32_t component, const
     return made;
   };
   const auto remove = [&](Step::Kind kind) {
+    if (oracle.map.retains(PrincipalId{component})) return;
     change_map(state, step(kind), oracles_.removed(state.oracle, component), visit);
   };
   if (!own.is_up()) {

@@ -15,12 +15,14 @@ Membership::Membership(const checks::Standing& standing, const OracleState& orac
     const bool follows_root = root_generation_ <= 1 || one.generation == root_generation_;
     const bool counts = one.is_full && one.is_full_for_good && follows_root;
     is_stable_ = is_stable_ && (one.is_up ? counts : !oracle.has(i));
+    is_stalled_ = is_stalled_ || (!one.is_up && oracle.map.retains(PrincipalId{i}));
   }
 }
 
 void Membership::write(Writer& out) const {
   out.varint(root_generation_);
   out.flag(is_stable_);
+  out.flag(is_stalled_);
   for (const One& one : all_) {
     for (const bool flag : {one.is_up, one.is_there, one.is_full, one.is_full_for_good}) {
       out.flag(flag);

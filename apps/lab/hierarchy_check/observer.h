@@ -31,6 +31,8 @@ class Membership final : public checks::Standing {
 
   /// Whether the map has exactly the running components, all as full members of the present root.
   bool is_stable() const { return is_stable_; }
+  /// Whether the hierarchy waits for its last full member, which is down.
+  bool is_stalled() const { return is_stalled_; }
   void write(Writer& out) const;
 
  private:
@@ -45,6 +47,7 @@ class Membership final : public checks::Standing {
   std::vector<One> all_{};
   std::uint64_t root_generation_;
   bool is_stable_ = true;
+  bool is_stalled_ = false;
 };
 
 /// What a step means to the monitor, apart from its calls.

@@ -17,7 +17,10 @@ Number OracleStates::founded(const HierarchyShape& shape, std::uint32_t absent) 
 Number OracleStates::joined(Number state, std::uint32_t component) {
   const PrincipalId who{component};
   const std::uint64_t life = states_[state].map.life_of(who) + 1;
-  return applied(state, {.kind = MapChangeKind::Join, .component = who, .life = life});
+  return applied(state, {.kind = MapChangeKind::Join,
+                         .component = who,
+                         .life = life,
+                         .epoch = oracle::store_is_intact});
 }
 
 Number OracleStates::removed(Number state, std::uint32_t component) {

@@ -191,7 +191,8 @@ class HierarchySearch {
     std::vector<Debt> debts;
     for (Number i = 0; i < observer_.observations(); ++i) {
       obligations.insert(observer_[i].obligations.begin(), observer_[i].obligations.end());
-      debts.push_back(observer_[i].is_stable ? Debt::Met : Debt::Arises);
+      const bool is_stalled = observer_.membership(observer_[i].membership).is_stalled();
+      debts.push_back(observer_[i].is_stable || is_stalled ? Debt::Met : Debt::Arises);
     }
     // A LEADSTO applies once the hierarchy is stable, so it would be empty if that never happened.
     static const mommie::Property admission{.name = std::string{checks::admission_property}};

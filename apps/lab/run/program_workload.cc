@@ -21,6 +21,7 @@ void ProgramWorkload::begin() {
 
 void ProgramWorkload::on_calm() {
   checks_.on_healed(run_.ticks(run_.plan.progress_ticks));
+  if (run_.script != nullptr) trials_.settle_again();
   keep_talking();
 }
 
@@ -48,19 +49,33 @@ void ProgramWorkload::report_failure() {
 }
 
 void ProgramWorkload::on_booted(PrincipalId node) {
-  if (is_founder(node)) trials_.on_booted(node);
+  for (auto& [program, nodes] : unhosted_) nodes.erase(node);
+  trials_.on_booted(node);
+}
+
+/// A revision may start a component on a node that is already running.
+void ProgramWorkload::on_tables(PrincipalId node) {
+  for (const ProgramEntry& program : all_.deployment.programs) {
+    PrincipalSet& unhosted = unhosted_[program.instance];
+    if (run_.world.machine(node, program.instance) == nullptr) {
+      unhosted.insert(node);
+    } else if (unhosted.contains(node)) {
+      unhosted.erase(node);
+      on_upgrading(node, program.instance);
+    }
+  }
 }
 
 void ProgramWorkload::on_upgrading(PrincipalId node, InstanceId program) {
-  if (!is_founder(node) || !trials_.programs().judges(program)) return;
+  if (!trials_.programs().judges(program)) return;
   hierarchies_.on_restart(node, program);
   trials_.on_booted(node, program);
 }
 
 void ProgramWorkload::on_crashed(PrincipalId node) {
-  if (!is_founder(node) || run_.faulty.contains(node)) return;
+  if (run_.faulty.contains(node)) return;
   hierarchies_.on_restart(node);
-  checks_.on_crashed(node);
+  if (is_founder(node)) checks_.on_crashed(node);
   report_failure();
 }
 

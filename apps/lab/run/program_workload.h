@@ -27,6 +27,7 @@ class ProgramWorkload final : public Workload {
   void begin() override;
   void on_calm() override;
   void on_booted(PrincipalId node) override;
+  void on_tables(PrincipalId node) override;
   void on_upgrading(PrincipalId node, InstanceId program) override;
   void on_crashed(PrincipalId node) override;
   void on_step(PrincipalId node, const NodeInput& input, const std::vector<std::uint64_t>& chosen,
@@ -36,9 +37,11 @@ class ProgramWorkload final : public Workload {
   void on_durable(PrincipalId node, const NodeOutput& output) override;
   void on_released(PrincipalId node, const NodeOutput& output) override;
   void on_alarm(std::uint64_t token) override;
-  bool is_done() const override { return trials_.all_done() && hierarchies_.is_whole(); }
+  bool is_done() const override {
+    return trials_.all_done() && hierarchies_.unfinished(*run_.current).empty();
+  }
   std::string unfinished() const override {
-    return is_done() ? "" : ' ' + trials_.unfinished() + hierarchies_.unfinished();
+    return is_done() ? "" : ' ' + trials_.unfinished() + hierarchies_.unfinished(*run_.current);
   }
   void finish(RunReport& report) override;
 
@@ -57,9 +60,14 @@ class ProgramWorkload final : public Workload {
   RunContext& run_;
   std::function<bool()> is_run_done_;
   bool watches_steps_ = watches_steps(run_.simulator);
-  HierarchyWatch hierarchies_{run_.tables};
-  Trials trials_{run_.world, run_.tables, run_.seed};
-  Upcalls upcalls_{run_.world, run_.tables, &trials_.programs()};
+  /// In these, a hierarchy has the nodes of all revisions.
+  const Tables& all_ = run_.script == nullptr || run_.tables.deployment.topologies.empty()
+                           ? run_.tables
+                           : *run_.script->combined().tables;
+  std::map<InstanceId, PrincipalSet> unhosted_;  ///< The running nodes that do not host a program.
+  HierarchyWatch hierarchies_{all_};
+  Trials trials_{run_.world, all_, run_.seed};
+  Upcalls upcalls_{run_.world, all_, &trials_.programs()};
   ProgramChecks checks_{run_.world, run_.tables, run_.simulator.programs(), disabled_checks(),
                         run_.faulty};
   Prng prng_{run_.seed ^ 0x696E7075};

@@ -181,19 +181,18 @@ void HierarchyWatch::on_restart(PrincipalId node, std::optional<InstanceId> only
   }
 }
 
-bool HierarchyWatch::is_whole() const {
-  return hierarchies_.empty() || unfinished().empty();
-}
-
-std::string HierarchyWatch::unfinished() const {
+std::string HierarchyWatch::unfinished(const Tables& current) const {
   std::string text;
   for (const auto& [program, hierarchy] : hierarchies_) {
     for (const auto& [node, component] : hierarchy.components) {
       const HierarchyPart& part = component.history.back().part;
-      if (is_full(part)) continue;
+      const bool is_listed = current.instance(program.second)->hosts.contains(node);
+      if (is_listed ? is_full(part) : part.empty()) continue;
       text += (text.empty() ? "" : ", ") + hierarchy.program->name + " of node " +
               std::to_string(node.value) +
-              (part.empty() ? " (absent)" : " (not all are full members)");
+              (part.empty() ? " (absent)"
+               : !is_listed ? " (removed, but in the map)"
+                            : " (not all are full members)");
     }
     if (text.empty() && hierarchy.rounds < rounds_wanted) {
       text = "rounds of " + hierarchy.program->name;

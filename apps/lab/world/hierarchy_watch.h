@@ -30,10 +30,9 @@ class HierarchyWatch {
   std::optional<Violation> on_durable(PrincipalId node, const NodeOutput& output, Duration now);
   void on_restart(PrincipalId node, std::optional<InstanceId> only = {});
 
-  /// Whether every component counts in all folds up to the root, and some were made since.
-  bool is_whole() const;
-  /// What is missing for that.
-  std::string unfinished() const;
+  /// Empty if the maps have exactly the components of these tables, all as full members, and
+  /// rounds have been made since.
+  std::string unfinished(const Tables& current) const;
 
  private:
   /// Where a component stands, from a map on.

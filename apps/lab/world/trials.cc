@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lab/world/trials.h"
 
+#include <utility>
+
 namespace parley {
 namespace {
 
@@ -23,7 +25,7 @@ Trials::Trials(World& world, const Tables& tables, std::uint64_t seed)
 
 void Trials::give(PrincipalId node, InstanceId instance, PortId port, const Bytes& arguments,
                   Duration after) {
-  if (!world_.alive(node)) return;
+  if (world_.machine(node, instance) == nullptr) return;
   const RequestId request{(++given_count_ << 32) | trial_request};
   given_.emplace(request, Given{port, arguments});
   world_.submit(node, instance, request, port, SharedBytes{arguments}, after);
@@ -53,6 +55,10 @@ void Trials::set_alarm(Duration at, What what) {
   world_.alarm(at, alarm.token());
 }
 
+void Trials::settle_again() {
+  if (std::exchange(are_settled_, false)) set_alarm(world_.now() + look_every_, What::Look);
+}
+
 void Trials::on_alarm(const Alarm& alarm) {
   if (static_cast<What>(alarm.what) == What::Act) return programs_.act();
   are_settled_ = programs_.are_settled();
@@ -65,8 +71,8 @@ void Trials::on_released(PrincipalId node, const NodeOutput& output) {
     const auto given = given_.extract(reply.request);
     if (given.empty()) continue;
     const Given& input = given.mapped();
-    const bool is_taken =
-        ByteView{reply.value}.front() == static_cast<std::uint8_t>(InputAnswer::Taken);
+    const bool is_taken = !reply.value.empty() && ByteView{reply.value}.front() ==
+                                                      static_cast<std::uint8_t>(InputAnswer::Taken);
     programs_.on_input(node, reply.instance, input.port, input.arguments, is_taken);
   }
   programs_.on_outputs(node, output);

@@ -20,6 +20,8 @@ class Trials {
   /// Effect: components do something by themselves so many times before `until`, through alarms
   /// owned by Trials; and from `until` on they are asked whether they are settled.
   void begin(std::uint32_t times, Duration until, Duration tick);
+  /// The members may have changed since they were settled.
+  void settle_again();
   void on_alarm(const Alarm& alarm);
   void on_booted(PrincipalId node, std::optional<InstanceId> only = {}) {
     programs_.on_booted(node, only);

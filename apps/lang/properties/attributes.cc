@@ -86,6 +86,9 @@ class AttributeReader {
         attribute.down = word == "down";
         return word.empty() || word == "up" || word == "down" ||
                refuse(item, "mono(up) or mono(down)");
+      case AttributeKind::Durable:
+        attribute.stalls = word == "stall";
+        return argument == nullptr || attribute.stalls || refuse(item, "durable or durable(stall)");
       case AttributeKind::Quorum:
         return word == "majority" || refuse(item, "quorum(majority)");
       case AttributeKind::Delay:

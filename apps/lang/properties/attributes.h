@@ -36,7 +36,8 @@ enum class AttributePlace : std::uint8_t {
 struct Attribute {
   AttributeKind kind = AttributeKind::Mono;
   SourceSpan span{};
-  bool down = false;  ///< mono(down)
+  bool down = false;    ///< mono(down)
+  bool stalls = false;  ///< durable(stall)
   Delay delay{};
 
   /// Of an aggregate, wherever in an expression it stands.

@@ -56,6 +56,7 @@ class Fingerprint {
   void add(const Property& property) {
     add_all(property.name, property.type, property.indexes, property.first, property.by_view,
             property.durable);
+    if (property.stalls) add(true);  // Other protocols keep the fingerprints of release 0.3.0.
   }
   void add(const Flow& flow) {
     add_all(flow.kind, property_name(flow.property), flow.fold, flow.mono, flow.all, flow.strict,

@@ -14,6 +14,7 @@
 // undefined: what is not known cannot become less.
 #pragma once
 
+#include <algorithm>
 #include <array>
 #include <cstdint>
 #include <memory>
@@ -262,6 +263,7 @@ struct Property {
   Kinds kinds{};                           ///< Where it is read or written at all.
   std::optional<std::uint32_t> by_view{};  ///< This index is a View: old ones go (agent_memory.h).
   bool durable = false;                    ///< What a component has of it outlives its crash.
+  bool stalls = false;                     ///< [durable(stall)]
   bool revocable = false;                  ///< It is meant to decrease, which silences P0501.
 };
 
@@ -290,6 +292,9 @@ struct Protocol {
   std::array<std::vector<Stage>, kinds_count> stages{};
   /// Null: it has no `checks` section. They affect neither a running node nor the fingerprint.
   std::shared_ptr<const checks::Checks> checks{};
+
+  /// Whether its hierarchy waits for the last full member instead of going on without it.
+  bool stalls() const { return std::ranges::any_of(properties, &Property::stalls); }
 };
 
 /// A source: several protocols, of which those run that are no bases.

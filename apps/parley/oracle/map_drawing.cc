@@ -92,7 +92,8 @@ class Picture {
   void draw_members(std::uint32_t level, std::uint32_t position, std::uint64_t span) {
     const std::uint32_t row = map_.levels() - level;
     const SharedEntity entity = map_.entity(oracle::entity_id(level, position));
-    for (std::uint32_t seat = 0; seat < map_.shape().fanout; ++seat) {
+    const std::size_t seats = level + 1 == map_.levels() ? fanout_max : map_.shape().fanout;
+    for (std::uint32_t seat = 0; seat < seats; ++seat) {
       const std::uint64_t place = std::uint64_t{position} * map_.shape().fanout + seat;
       const std::uint64_t first = place * span;
       if (first >= map_.shape().components) break;

@@ -39,7 +39,10 @@ struct OracleReading {
   std::vector<PrincipalId> components(InstanceId program) const {
     const ProgramEntry* one = is_of_domains ? nullptr : entry(program);
     std::vector<PrincipalId> all;
-    for (std::uint32_t i = 0; i < oracle.map(program)->shape().components; ++i) {
+    std::size_t places = oracle.map(program)->shape().components;
+    // The map grows only when a new component joins.
+    if (one != nullptr && !is_of_one_domain) places = deployment.principals.size();
+    for (std::uint32_t i = 0; i < places; ++i) {
       const PrincipalId principal{static_cast<std::uint32_t>(first + i)};
       const bool takes_part =
           one == nullptr || one->program.config.group(components_constant).contains(principal);
@@ -101,12 +104,13 @@ std::variant<OracleReading, int> read_oracle(const OracleRequest& request) {
                 request.json);
   }
   const ObjectEntry& object = **found;
-  const bool has_domains = object.object.config.integer("domain") > 0;
+  const auto domain = static_cast<std::size_t>(object.object.config.integer("domain"));
+  const bool has_domains = domain > 0;
   reading.is_of_domains = has_domains && &object == joined_oracle(reading.deployment);
   // A domain's Oracle runs on the principals of that domain.
   const PrincipalId first = object.hosts().members().front();
   reading.is_of_one_domain = has_domains && !reading.is_of_domains;
-  if (reading.is_of_one_domain) reading.first = first.value;
+  if (reading.is_of_one_domain) reading.first = first.value / domain * domain;
   HttpObjectClient& client = reading.client.emplace(reading.deployment, object);
   if (!client.anybody_listens()) {
     return fail(exit_code::unavailable,
@@ -146,9 +150,17 @@ Outsiders outsiders_of(const OracleReading& reading, InstanceId program) {
   }
   for (const auto& [component, shape] : strangers) {
     outsiders.not_admitted.emplace_back(reading.component(component),
-                                        reason_of(misfit_of(shape, map.shape())));
+                                        reason_of(map.misfit(component, shape)));
   }
   return outsiders;
+}
+
+/// The component without which the hierarchy stalls; empty if there is none.
+std::string retained_member(const OracleReading& reading, const oracle::Map& map) {
+  for (PrincipalId one{0}; one.value < map.shape().components; ++one.value) {
+    if (map.retains(one)) return reading.component(one);
+  }
+  return {};
 }
 
 /// Such as "the hierarchy" or "group 2 of level 1 (c4 to c6)".
@@ -192,6 +204,7 @@ nlohmann::json status_as_json(const OracleReading& reading, InstanceId program) 
           {"candidates", outsiders.candidates},
           {"absent", outsiders.absent},
           {"not_admitted", std::move(not_admitted)},
+          {"retained", retained_member(reading, map)},
           {"lost", losses_as_json(reading, map)}};
 }
 
@@ -203,6 +216,10 @@ std::string status_as_text(const OracleReading& reading, InstanceId program) {
   const Outsiders outsiders = outsiders_of(reading, program);
   for (const std::string& component : outsiders.candidates) {
     text += fmt::format("  {} is a candidate and has not caught up\n", component);
+  }
+  if (const std::string last = retained_member(reading, map); !last.empty()) {
+    text += fmt::format(
+        "  {} is the last full member: the hierarchy stalls unless it runs with its data\n", last);
   }
   if (!outsiders.absent.empty()) {
     text += fmt::format("  not there: {}\n", fmt::join(outsiders.absent, " "));

@@ -42,13 +42,20 @@ void Carrier::step(const Input& input, Effects& effects) {
                  },
                  [&](const Submit& submit) { on_submit(submit, effects); },
                  [&](const TimerFired& fired) { on_timer(fired.timer, effects); },
+                 [&](const MembershipChanged& changed) { set_members(*changed.membership); },
                  [](const auto&) {},
              },
              input);
   set_timers(!std::holds_alternative<TimerFired>(input), effects);
 }
 
+void Carrier::set_members(const Membership& membership) {
+  options_.members = membership.members;
+  senders_ = membership.members | membership.learners;
+}
+
 void Carrier::on_start(const Start& start) {
+  if (start.membership != nullptr) set_members(*start.membership);
   outbox_.recover(start.recovered, options_.self, streams_[options_.self]);
   recovered_ = outbox_.last();
   accept(options_.self);
@@ -200,7 +207,7 @@ bool Carrier::on_hierarchy(In input, Reader& in, Effects& effects) {
   } else if (input == In::Forward) {
     const std::uint64_t number = in.varint();
     const PrincipalId to{static_cast<std::uint32_t>(in.varint())};
-    if (!in.finished() || !options_.members.contains(to)) return false;
+    if (!in.finished() || !senders_.contains(to)) return false;
     if (to != options_.self) relay_.on_forward(number, to);
   } else {
     return on_ordering(input, in, effects);
@@ -211,7 +218,7 @@ bool Carrier::on_hierarchy(In input, Reader& in, Effects& effects) {
 bool Carrier::on_ordering(In input, Reader& in, Effects& effects) {
   if (input == In::Order) {
     const Batch batch = read_message<Batch>(in);
-    if (!in.finished() || !has_only_members(batch.messages)) return false;
+    if (!in.finished() || !has_known_senders(batch.messages)) return false;
     log_.on_decided(batch);
   } else if (input == In::Apply) {
     const IntegerSet numbers = IntegerSet::read(in);
@@ -248,7 +255,7 @@ void Carrier::on_member(bool counts, const IntegerSet& known, Effects& effects) 
 
 void Carrier::on_neighbours(const IntegerSet& addresses) {
   PrincipalSet neighbours;
-  options_.members.for_each([&](PrincipalId member) {
+  senders_.for_each([&](PrincipalId member) {
     // A set of addresses holds each principal's id plus one.
     if (member != options_.self && addresses.contains(member.value + 1)) neighbours.insert(member);
   });
@@ -257,7 +264,7 @@ void Carrier::on_neighbours(const IntegerSet& addresses) {
 
 void Carrier::on_cleanup(const IntegerSet& numbers) {
   for_each_run(numbers, [&](const Run& run) {
-    if (!options_.members.contains(run.sender)) return;
+    if (!senders_.contains(run.sender)) return;
     streams_[run.sender].clean(run.last);
     accept(run.sender);
   });
@@ -287,7 +294,7 @@ void Carrier::report_done(Effects& effects) {
 
 bool Carrier::on_deliver(const Deliver& deliver, Effects& effects) {
   const PrincipalId from = deliver.issuer;
-  if (from == options_.self || !options_.members.contains(from)) return false;
+  if (from == options_.self || !senders_.contains(from)) return false;
   switch (deliver.type.value) {
     case Payloads::type.value:
       return with<Payloads>(deliver, [&](Payloads all) { on_payloads(from, std::move(all)); });
@@ -319,7 +326,7 @@ void Carrier::on_payloads(PrincipalId from, Payloads payloads) {
   for (Payload& payload : payloads.items) {
     const PrincipalId sender = sender_of(payload.number);
     const std::uint64_t sequence = sequence_of(payload.number);
-    if (!options_.members.contains(sender)) continue;
+    if (!senders_.contains(sender)) continue;
     Stream& stream = streams_[sender];
     // Once the node numbers its messages, a later one of its own can only be from a lost store.
     if (sender == options_.self && !recovered_ && sequence > stream.accepted()) continue;
@@ -342,12 +349,12 @@ void Carrier::accept(PrincipalId sender) {
 void Carrier::on_batches(PrincipalId from, const Batches& batches) {
   if (fetcher_.peer() != from) return;
   for (const Batch& batch : batches.items) {
-    if (has_only_members(batch.messages)) log_.on_decided(batch);
+    if (has_known_senders(batch.messages)) log_.on_decided(batch);
   }
 }
 
 void Carrier::on_state_part(PrincipalId from, const StatePart& part, Effects& effects) {
-  if (!has_only_members(part.included)) return;
+  if (!has_known_senders(part.included)) return;
   const auto state = fetcher_.on_part(from, part, log_.position(), effects);
   if (!state) return;
   effects.push_back(Note{&notes::restored, {from.value, state->position, state->content.size()}});
@@ -370,11 +377,11 @@ void Carrier::catch_up(Effects& effects) {
   relay_.request(peer, log_.pending(), streams_, effects);
 }
 
-/// Whether the set has at most one range per sender, and all senders are members.
-bool Carrier::has_only_members(const IntegerSet& numbers) const {
+/// Whether the set has at most one range per sender, and all senders are known.
+bool Carrier::has_known_senders(const IntegerSet& numbers) const {
   PrincipalSet senders;
   for_each_run(numbers, [&](const Run& run) {
-    if (options_.members.contains(run.sender)) senders.insert(run.sender);
+    if (senders_.contains(run.sender)) senders.insert(run.sender);
   });
   return senders.size() == numbers.ranges().size();
 }

@@ -46,6 +46,7 @@ class Carrier final : public Machine {
   };
 
   void on_start(const Start& start);
+  void set_members(const Membership& membership);
   void on_timer(TimerId timer, Effects& effects);
   void flush(Effects& effects);
   void tick(Effects& effects);
@@ -74,9 +75,11 @@ class Carrier final : public Machine {
   void on_state_part(PrincipalId from, const StatePart& part, Effects& effects);
   void accept(PrincipalId sender);
   void catch_up(Effects& effects);
-  bool has_only_members(const IntegerSet& numbers) const;
+  bool has_known_senders(const IntegerSet& numbers) const;
 
   Options options_;
+  /// Also former members, whose messages outlast them, and those that are about to join.
+  PrincipalSet senders_ = options_.members;
   Streams streams_{};
   Outbox outbox_{};
   Relay relay_{};

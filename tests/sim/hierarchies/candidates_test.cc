@@ -80,6 +80,28 @@ TEST(CandidateTest, NobodyIsAdmittedWhileOutcomesDoNotFitIntoAToken) {
   EXPECT_TRUE(three.world.is_full(2));
 }
 
+TEST(CandidateTest, OnlyAStallKeepsALatecomerFromAbortingWhatTheLostMembersCommitted) {
+  const OneSaysNo application{PrincipalId{2}};
+  for (const char* example : {"two_phase_commit_tokens", "three_phase_commit"}) {
+    for (const bool stalls : {true, false}) {
+      SourceText source = program_source(example);
+      constexpr std::string_view stall = "(stall)";
+      if (!stalls) source.text.erase(source.text.find(stall), stall.size());
+      Three three{source, shapes()[3], {.nodes = 3, .application = &application}};
+      three.give(2);
+      ASSERT_TRUE(three.had(1, "Commit").contains(2));
+      for (const std::uint32_t node : {0u, 1u}) three.world.crash(node);
+      for (const std::uint32_t node : {2u, 1u, 0u}) {
+        three.world.join(node);
+        three.world.give(node, PortId{0}, Bytes{2});
+        three.wait();
+      }
+      EXPECT_EQ(three.world.calls().ever("Abort").empty(), stalls) << example;
+      EXPECT_TRUE(three.world.is_full(2)) << example;
+    }
+  }
+}
+
 struct Vote final : Application {
   bool says_yes = true;
   void call(std::uint16_t /*method*/, ByteView /*arguments*/) override {}

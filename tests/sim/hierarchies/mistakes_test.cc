@@ -7,6 +7,7 @@
 #include "tests/fixtures/properties/interpreted.h"
 #include "tests/fixtures/properties/replicas.h"
 #include "tests/fixtures/properties/shapes.h"
+#include "tests/sim/hierarchies/without_stalling.h"
 #include "tests/storms/storm.h"
 
 namespace parley {
@@ -62,13 +63,17 @@ const Mistake mistakes[] = {
     {"certified_transactions", "same_sequence",
      "on update Ack(assign a, b): foreach (m in above({a + 1..b}, Base) ∩ ToCommit)",
      "on update ToCommit(add A): foreach (m in A)"},
+    // The hierarchy goes on without its last full member.
+    {"agreement", "one_value", "durable(stall)", "durable"},
+    {"three_phase_commit", "one_outcome_ever", "durable(stall)", "durable"},
 };
 
 class HierarchyMistakeTest : public testing::TestWithParam<Mistake> {};
 
 TEST_P(HierarchyMistakeTest, IsFound) {
   const Mistake& mistake = GetParam();
-  SourceText source = program_source(mistake.program);
+  SourceText source =
+      mistake.seed == 0 ? program_source(mistake.program) : without_stalling(mistake.program);
   const std::size_t at = source.text.find(mistake.right);
   ASSERT_NE(at, std::string::npos);
   source.text.replace(at, std::string_view{mistake.right}.size(), mistake.mistaken);

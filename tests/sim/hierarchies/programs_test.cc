@@ -9,6 +9,7 @@
 #include "tests/fixtures/properties/reliable_multicast.h"
 #include "tests/fixtures/properties/replicas.h"
 #include "tests/fixtures/properties/shapes.h"
+#include "tests/sim/hierarchies/without_stalling.h"
 #include "tests/storms/storm.h"
 
 namespace parley {
@@ -222,7 +223,7 @@ void expect_no_violation(const KnownSchedule& known, const std::vector<Shape>& a
                          const ComponentFactory& application) {
   const ShapeFactory topology{all[known.seed % all.size()]};
   const StormReport report =
-      run_storm(interpret(program_source(known.program)), topology, Config{}, known.seed,
+      run_storm(interpret(without_stalling(known.program)), topology, Config{}, known.seed,
                 {.nodes_max = known.nodes_max, .lasts = 10'000, .application = &application});
   EXPECT_FALSE(report.violation) << known.program << ": " << report.violation->invariant << ": "
                                  << report.violation->message;
@@ -296,7 +297,8 @@ IntegerSet decided_over_a_crash_of_all(const SourceText& source) {
 }
 
 TEST(AgreementTest, WhatIsDurableOutlivesACrashOfAllAtOnce) {
-  SourceText source = program_source("agreement");
+  SourceText source = without_stalling("agreement");
+  EXPECT_EQ(decided_over_a_crash_of_all(program_source("agreement")), IntegerSet::of(1, 1));
   EXPECT_EQ(decided_over_a_crash_of_all(source), IntegerSet::of(1, 1));
   constexpr std::string_view durable = "[durable] ";
   source.text.replace(source.text.find(durable), durable.size(), "");
@@ -318,7 +320,7 @@ TEST(AgreementTest, ADecisionAfterTheLossOfAllIsCountedOrViolatesAStrictInvarian
     }
     return std::pair{world.trial().violation(), world.trial().tallies().at(0).excused};
   };
-  SourceText source = program_source("agreement");
+  SourceText source = without_stalling("agreement");
   const auto erase = [&](std::string_view text) {
     source.text.erase(source.text.find(text), text.size());
   };

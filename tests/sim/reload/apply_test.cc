@@ -62,6 +62,11 @@ TEST(ApplySimulationTest, AChangeSurvivesACrashAtEveryStep) {
   EXPECT_GT(evaluations(report, "cancel_is_final"), 0U);
 }
 
+TEST(ApplySimulationTest, AHierarchyGainsAndLosesNodesAndKeepsItsState) {
+  const Names names{"hierarchy", "hierarchy_grown", "hierarchy"};
+  EXPECT_GT(evaluations(run_seeds(names, changes::change_plan(), 3), "one_value"), 0U);
+}
+
 TEST(ApplySimulationTest, NodesLeaveAndReturnAndTheRunRepeatsExactly) {
   const Names names{"multi_paxos", "other_members", "chain"};
   EXPECT_EQ(run_seeds(names, changes::change_plan(), 2).digest,

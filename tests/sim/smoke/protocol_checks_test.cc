@@ -24,10 +24,11 @@ class ProtocolChecksTest : public testing::Test {
  protected:
   ~ProtocolChecksTest() override { std::filesystem::remove_all(directory_); }
 
-  CampaignReport simulate(const std::string& source, std::uint32_t seeds = 4) const {
+  CampaignReport simulate(const std::string& source, std::uint32_t seeds = 4,
+                          std::string_view more_keys = "") const {
     std::filesystem::create_directories(directory_);
     std::ofstream{directory_ / "barrier.pf"} << source;
-    std::ofstream{directory_ / "barrier.toml"} << documented("toml");
+    std::ofstream{directory_ / "barrier.toml"} << documented("toml") << more_keys;
     const SimulatedDeployment lab{directory_ / "barrier.toml"};
     if (lab.simulator == nullptr) return {};
     Plan plan = hierarchy_plan();
@@ -102,7 +103,7 @@ TEST_F(ProtocolChecksTest, AnswersAreNotCheckedWhereNoComponentGivesThem) {
   const CampaignReport report =
       simulate(mommie::file_content(source_root() + "/apps/examples/two_phase_commit_tokens/"
                                                     "two_phase_commit_tokens.pf"),
-               1);
+               1, "\nstore = 'journal'\n");
   EXPECT_EQ(verdict(report), "none");
   EXPECT_NE(tally(report, "").why_not.find("no `component`"), std::string::npos);
 }

@@ -5,6 +5,7 @@
 
 #include <gtest/gtest.h>
 
+#include <fstream>
 #include <functional>
 #include <map>
 #include <queue>
@@ -21,6 +22,7 @@
 #include "tests/fixtures/properties/cleanup.h"
 #include "tests/fixtures/properties/coordinated_phases.h"
 #include "tests/fixtures/properties/shapes.h"
+#include "tests/support/directories.h"
 
 namespace parley {
 namespace {
@@ -73,30 +75,47 @@ class Cluster {
   void start(std::uint32_t index) {
     Node& node = nodes_[index];
     PrincipalSet components;
-    for (std::uint32_t i = 0; i < nodes_.size(); ++i) components.insert(PrincipalId{i});
+    for (std::uint32_t i = 0; i < listed_; ++i) components.insert(PrincipalId{i});
     Protocols protocols{std::make_shared<hand_written::CoordinatedPhases>(),
                         std::make_shared<hand_written::Cleanup>()};
     if (node.is_stranger) protocols.pop_back();
     if (is_demanding_) protocols.push_back(std::make_shared<Demanding>());
-    node.machine = run_agents({.self = PrincipalId{index},
-                               .components = components,
-                               .protocols = protocols,
-                               .topology = {.factory = topology_,
-                                            .config = &config_,
-                                            .fanout = 4,
-                                            .period = 100ms,
-                                            .token_bytes_max = 3000,
-                                            .oracle = has_oracle_,
-                                            .lease = 3s,
-                                            .domain = domain_,
-                                            .instance = InstanceId{7}},
-                               .component = node.component});
+    const AgentEngine engine = stalls_ ? &run_stalling_agents : &run_agents;
+    node.machine = engine({.self = PrincipalId{index},
+                           .components = components,
+                           .protocols = protocols,
+                           .topology = {.factory = topology_,
+                                        .config = &config_,
+                                        .fanout = 4,
+                                        .period = 100ms,
+                                        .token_bytes_max = 3000,
+                                        .oracle = has_oracle_,
+                                        .lease = 3s,
+                                        .domain = domain_,
+                                        .instance = InstanceId{7}},
+                           .component = node.component});
     ++node.life;
     node.phase = 0;
-    step(index, Start{PrincipalId{index}, nullptr, node.recovered});
+    step(index, Start{PrincipalId{index}, membership_, node.recovered});
   }
   void start_all() {
     for (std::uint32_t i = 0; i < nodes_.size(); ++i) start(i);
+  }
+  /// The deployment file lists only the first nodes. Call before they start.
+  void list(std::uint32_t count) { listed_ = count; }
+  /// A revision lists the first nodes.
+  void apply(std::uint32_t count) {
+    Membership next{.epoch = Epoch{3}};
+    for (listed_ = 0; listed_ < count; ++listed_) next.members.insert(PrincipalId{listed_});
+    membership_ = std::make_shared<const Membership>(next);
+    for (std::uint32_t i = 0; i < count; ++i) {
+      nodes_[i].machine == nullptr ? start(i) : step(i, MembershipChanged{membership_});
+    }
+  }
+  void make_stalling() { stalls_ = true; }
+  void wipe(std::uint32_t index) { nodes_[index].recovered = {}; }
+  void evict(std::uint32_t index) {
+    oracle_.apply(*oracle_.parse_method("leave 7 " + std::to_string(index)));
   }
   void crash(std::uint32_t index) { nodes_[index].machine.reset(); }
   void run(std::uint64_t time) {
@@ -223,7 +242,9 @@ class Cluster {
                      ++snapshots_;
                      const Snapshot& kept = std::get<Snapshot>(persist.change);
                      node.recovered.snapshot_index = kept.index;
-                     node.recovered.snapshot_chunks = {to_bytes(kept.chunks.front().view())};
+                     node.recovered.snapshot_chunks.clear();
+                     for (const SharedBytes& chunk : kept.chunks)
+                       node.recovered.snapshot_chunks.push_back(to_bytes(chunk));
                    },
                    [&](const SetTimer& timer) {
                      const std::uint64_t set = ++node.timers[timer.timer];
@@ -278,7 +299,10 @@ class Cluster {
   std::set<std::pair<std::uint32_t, std::uint32_t>> broken_{};
   Config config_{};
   std::vector<Node> nodes_;
+  std::uint32_t listed_ = static_cast<std::uint32_t>(nodes_.size());
+  SharedMembership membership_{};
   bool has_oracle_;
+  bool stalls_ = false;
   bool is_demanding_ = false;
   bool has_echo_ = false;
   oracle::Oracle oracle_{};  ///< Above the domains, if there are any.
@@ -301,6 +325,59 @@ TEST(AgentMachineTest, ACrowdThatStartsAtOnceMakesFewMaps) {
   cluster.expect_progress();
   EXPECT_LT(cluster.map().number(), 6u);
   EXPECT_EQ(cluster.notes(properties_notes::suspected), 0u);
+}
+
+TEST(AgentMachineTest, AHierarchyGrowsUntilItsRootIsFullAndGainsLevelsOnceItIsEmpty) {
+  Cluster cluster{65, true};
+  cluster.list(3);
+  for (std::uint32_t i = 0; i < 3; ++i) cluster.start(i);
+  cluster.run(2'000);
+  cluster.apply(65);
+  cluster.run(4'000);
+  EXPECT_EQ(cluster.ready(), 64u);
+  EXPECT_EQ(cluster.health(64), ComponentHealth::NotAdmitted);
+  EXPECT_TRUE(cluster.map().lost_entities().empty());
+  for (std::uint32_t i = 0; i < 65; ++i) cluster.leave(i);
+  cluster.run(1'000);
+  cluster.start_all();
+  cluster.run(4'000);
+  EXPECT_EQ(cluster.ready(), 65u);
+}
+
+TEST(AgentMachineTest, ARecordedOracleOfFormat18HasAGrownHierarchyThatStalls) {
+  std::ifstream file{source_root() + "/tests/fixtures/format_18/oracle_snapshot.hex"};
+  Bytes snapshot;
+  for (unsigned byte = 0; file >> std::hex >> byte;)
+    snapshot.push_back(static_cast<std::uint8_t>(byte));
+  oracle::Oracle recorded;
+  ASSERT_TRUE(recorded.restore(snapshot));
+  const oracle::Map& map = *recorded.map(recorded.hierarchies().at(0));
+  EXPECT_TRUE(oracle::stalls(map.shape()));
+  EXPECT_EQ(map.levels(), 1u);
+  EXPECT_EQ(map.present(), map.shape().fanout + 1);
+}
+
+TEST(AgentMachineTest, AStalledHierarchyWaitsForTheStoreOfItsLastMemberOrForAnEviction) {
+  enum class End : std::uint8_t { Restart, OtherProtocols, Eviction };
+  for (const End end : {End::Restart, End::OtherProtocols, End::Eviction}) {
+    Cluster cluster{6, true};
+    cluster.make_stalling();
+    cluster.start(5);
+    cluster.run(2'000);
+    cluster.leave(5);
+    cluster.run(1'000);
+    for (std::uint32_t i = 0; i < 6 && end == End::OtherProtocols; ++i) cluster.make_stranger(i);
+    if (end == End::Eviction) cluster.wipe(5);
+    for (int starts = 0; starts < 2; ++starts) {
+      for (std::uint32_t i = 0; i < (end == End::Eviction ? 6 : 5); ++i) cluster.start(i);
+      cluster.run(10'000);
+      EXPECT_EQ(cluster.ready() + cluster.phase(0), 0u);
+      EXPECT_TRUE(cluster.map().retains(PrincipalId{5}));
+    }
+    end == End::Eviction ? cluster.evict(5) : cluster.start(5);
+    cluster.run(6'000);
+    EXPECT_EQ(cluster.ready(), 6u);
+  }
 }
 
 TEST(AgentMachineTest, WhoFallsSilentIsLeftOutAndComesBack) {

@@ -84,6 +84,7 @@ class ProtocolsDefinition final : public ProgramDefinition {
   ProtocolsDefinition(const properties::Unit& unit, const SourceText& joined)
       : digest_(to_hex(sha256(view_of(joined.text)).bytes)) {
     for (const properties::Protocol& protocol : unit.protocols) {
+      stalls_ = stalls_ || protocol.stalls();
       for (const properties::Property& property : protocol.properties) {
         if (property.durable && !protocol.is_base)
           durable_[protocol.name + '.' + property.name] = declaration_text(property);
@@ -92,6 +93,7 @@ class ProtocolsDefinition final : public ProgramDefinition {
   }
 
   std::string digest() const override { return digest_; }
+  bool stalls() const override { return stalls_; }
 
   std::string obstacle(const ProgramDefinition& earlier) const override {
     const auto* const other = dynamic_cast<const ProtocolsDefinition*>(&earlier);
@@ -120,6 +122,7 @@ class ProtocolsDefinition final : public ProgramDefinition {
  private:
   std::string digest_;
   std::map<std::string, std::string> durable_;
+  bool stalls_ = false;
 };
 
 }  // namespace

@@ -155,6 +155,8 @@ struct Checks {
   bool reads_joined_after = false;
   bool reads_joins = false;
   bool reads_fresh = false;
+
+  bool stalls = false;  ///< They assume a hierarchy that waits for its last full member.
   bool reads_member = false;
 
   /// Whether there is an invariant or a property.

@@ -35,6 +35,7 @@ class Lowering {
   Checks run(std::span<const Section* const> sections) {
     for (const Section* section : sections) inherit(*section);
     tree_ = prelude(protocol_, all_.histories, checks_);
+    checks_.stalls = protocol_.stalls();
     tree_.types = all_.declared.types;
     std::ranges::copy(all_.declared.records, std::back_inserter(tree_.records));
     std::ranges::copy(all_.declared.definitions, std::back_inserter(tree_.definitions));

@@ -218,6 +218,7 @@ void Analyzer::declare_property(const syntax::Declaration& source,
   for (const Attribute& attribute :
        read_attributes(source.attributes, AttributePlace::Property, findings_)) {
     property.durable = property.durable || attribute.kind == AttributeKind::Durable;
+    property.stalls = property.stalls || attribute.stalls;
     property.revocable = property.revocable || attribute.kind == AttributeKind::Revocable;
   }
   if (declarator.first) {

@@ -153,6 +153,7 @@ void Analyzer::rule_attributes(const syntax::Rule& source, Rule& rule,
     rule.bootstrap = rule.bootstrap || attribute.kind == AttributeKind::Bootstrap;
     if (attribute.kind == AttributeKind::Durable)
       protocol_.properties[rule.property].durable = true;
+    if (attribute.stalls) protocol_.properties[rule.property].stalls = true;
     if (attribute.kind == AttributeKind::Revocable) {
       protocol_.properties[rule.property].revocable = true;
     }

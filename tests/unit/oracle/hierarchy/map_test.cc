@@ -31,6 +31,21 @@ std::vector<bool> full_members(const Entity& entity) {
 }
 
 // Goal: a cold start has nobody to catch up with.
+TEST(MapTest, OnlyACallerThatAsksForGrowthMayKnowOtherComponents) {
+  Map map = all_of(nine);
+  HierarchyShape larger{.fanout = 3, .components = 20};
+  EXPECT_EQ(map.misfit(PrincipalId{19}, larger), Misfit::OtherSize) << "as in a log of 0.3.0";
+  larger.capabilities = capability_grows;
+  EXPECT_EQ(map.misfit(PrincipalId{19}, larger), Misfit::None);
+  map.grow(20);
+  map.apply(std::vector{join(19)});
+  EXPECT_EQ(map.misfit(PrincipalId{0}, nine), Misfit::None);
+  const SharedBytes stored = written([&](Writer& out) { map.write(out); });
+  Reader in{stored};
+  EXPECT_EQ(full_members(*Map::read(in).value().entity(entity_id(1, 0))),
+            (std::vector{true, true, true, false}));
+}
+
 TEST(MapTest, EverybodyOfAColdStartIsFull) {
   const Map map = all_of(nine);
   ASSERT_EQ(map.levels(), 2u);
