@@ -52,7 +52,11 @@ groups = {{ components = {[f"c{index}" for index in nodes if index != bystander]
             text += f"c{index}.metrics = '{HOST}:{self.ports[index]}'\n"
         text += f"""[oracle]
 members = {[f"c{index}" for index in nodes[:3]]}
-detector = {{ heartbeat = '{beat}ms', silence_min = '{20 * beat}ms', lease = '{40 * beat}ms' }}
+backend.use = 'multi_paxos'
+backend.heartbeat = '{beat // 2}ms'
+backend.election_timeout = '{3 * beat}ms'
+backend.call_timeout = '{5 * beat}ms'
+detector = {{ heartbeat = '{beat}ms', silence_min = '{15 * beat}ms', lease = '{30 * beat}ms' }}
 [[topology]]
 name = 'rings'
 use = 'token_ring'
@@ -72,7 +76,9 @@ store = 'journal'
         self.parley("keys gen")
 
     def command(self, index: int) -> list[str]:
-        return [str(BUILD / "bin/parley_node"), "run", str(self.file), "--node", f"c{index}"]
+        """The Oracle's replicas serve all nodes, and need more than an equal share of the CPU."""
+        nice = ["nice", "-n", "12"] if index > 3 and self.size > 20 else []
+        return [*nice, str(BUILD / "bin/parley_node"), "run", str(self.file), "--node", f"c{index}"]
 
     def parley(self, verb: str, *arguments: str) -> str:
         words = [str(BUILD / "bin/parley"), *verb.split(), str(self.file), *arguments]
