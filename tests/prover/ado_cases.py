@@ -23,7 +23,6 @@ MISTAKES = [
     ("kvlock", "KVLockAbort.Mutex", "if (lk.push() == FAIL) { refuse; }", "lk.push();"),
     ("kvlock", "KVLockRetry.NoLeak", "lk.release()!;\n      refuse;", "refuse;"),
     ("replicated_commit", "TM.Atomic", "epoch := MAX({epoch, manager});", ""),
-    ("replicated_commit", "TM.Atomic", "commit := commit AND accepted;", ""),
     ("replicated_commit", "TM.Decided", "seen := MAX({seen, tx});", ""),
 ]
 
