@@ -23,6 +23,7 @@ import cases
 PROGRAMS = Path(sys.argv.pop(1)).resolve()
 EXAMPLES = Path(__file__).resolve().parents[2] / "apps/examples"
 CAMPAIGN = int(os.environ.get("PARLEY_PROOFS", "0"))
+SEEDS_PER_PROGRAM = 5
 SELECTED = os.environ.get("PARLEY_EXAMPLES", "").split() or list(cases.PROOFS)
 
 
@@ -225,6 +226,20 @@ class ProverTest(unittest.TestCase):
             self.assertIn(text, done.stdout)
             self.assertNotIn("USING", done.stdout)
 
+    def test_the_comparison_of_random_programs_catches_seeded_faults(self) -> None:
+        """Each fault is seeded by hiding a part of the program from one of the two sides."""
+        reporting = cases.REPORTING.replace("TRIGGER", "ANDWHEN " + cases.ANY_ROUND)
+        claim = ("X(n) == 0", cases.REPORT + cases.OWN_REPORTS)
+        small = (cases.on_input("IF CARD(N) <= 3 { x <- 1; }"), "X(n) == 0")
+        for fault, proved, running in (
+            ("the prover ignores FORGET",
+             (reporting, *claim), (reporting + cases.forgetting("p: N == 1"), *claim)),
+            ("a node drops an ASSUME with FAULTY", (*small, cases.VIOLATED[0]), small),
+        ):
+            with self.subTest(fault):
+                self.assertEqual(prove(self.write(*proved))[0], 0)
+                self.assertEqual(simulate(self.write(*running), SEEDS_PER_PROGRAM).returncode, 1)
+
     def test_no_violated_random_program_is_proved(self) -> None:
         run(PROGRAMS / "write_models", self.folder, "1", str(CAMPAIGN or 40)).check_returncode()
         outcomes: Counter[tuple[str, str]] = Counter()
@@ -244,7 +259,7 @@ class ProverTest(unittest.TestCase):
                          proved.stdout.partition(":")[0]] += 1
                 # An EXTERNAL function would need a component.
                 if proved.returncode == 0 and "EXTERNAL" not in file.read_text():
-                    simulated = simulate(file, 5)
+                    simulated = simulate(file, SEEDS_PER_PROGRAM)
                     self.assertEqual(simulated.returncode, 0, simulated.stdout + simulated.stderr)
                     outcomes["simulated", "proved"] += 1
         print(f"random programs: {dict(outcomes)}")
