@@ -31,7 +31,7 @@ class ApplicationFactory final : public ObjectFactory {
   }
   LogCompatibility log_compatibility(const Config& config) const override {
     const auto* const versioned =
-        dynamic_cast<const VersionedObject*>(objects_.at(config.text("object")).get());
+        dynamic_cast<const ObjectWithCodeVersion*>(objects_.at(config.text("object")).get());
     return {versioned == nullptr ? "" : versioned->code_version(), "object"};
   }
 

@@ -20,9 +20,9 @@ inline constexpr const char* application_type = "application";
 inline constexpr std::uint64_t application_guarantees = PARLEY_GUARANTEE_NEEDS_LOG;
 
 /// A second base class of an initial state.
-class VersionedObject {
+class ObjectWithCodeVersion {
  public:
-  virtual ~VersionedObject() = default;
+  virtual ~ObjectWithCodeVersion() = default;
   /// Empty: the application's class declares none.
   virtual std::string code_version() const = 0;
 };

@@ -16,7 +16,7 @@
 
 namespace parley::node {
 
-class ObjectAdapter final : public Object, public VersionedObject {
+class ObjectAdapter final : public Object, public ObjectWithCodeVersion {
  public:
   explicit ObjectAdapter(std::shared_ptr<const AnyObject> initial);
 
