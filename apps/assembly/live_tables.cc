@@ -10,9 +10,13 @@ void LiveTables::follow(const std::shared_ptr<const Tables>& next) {
   const auto same = [](const auto& left, const auto& right, auto number) {
     return std::ranges::equal(left, right, {}, number, number);
   };
+  const auto has_same_roles = [&](const InstanceRoute& left, const InstanceRoute& right) {
+    return same(left.roles, right.roles, &RoleMembers::members);
+  };
   Tables updated = *next;
   if (same(live_.instances, next->instances, &InstanceRoute::id) &&
       same(live_.instances, next->instances, &InstanceRoute::code) &&
+      std::ranges::equal(live_.instances, next->instances, has_same_roles) &&
       same(live_.deployment.objects, next->deployment.objects, &ObjectEntry::instance) &&
       same(live_.deployment.dapps, next->deployment.dapps, &DAppEntry::instance)) {
     // Most reloads only change rules or keys, and must leave nothing behind.
@@ -23,6 +27,7 @@ void LiveTables::follow(const std::shared_ptr<const Tables>& next) {
       const InstanceRoute& now = *next->instance(route.id);
       route.name = now.name;
       route.hosts = now.hosts;
+      if (!route.roles.empty()) route.membership = now.membership;
       route.wires = now.wires;
       route.feeds = now.feeds;
     }

@@ -186,9 +186,9 @@ store = 'journal'
 
 def change_members(group: Group) -> None:
     nodes = list(range(max(4, group.size // 10)))
-    group.write(nodes)
+    group.write(nodes, bystander=nodes[-1])
     group.start(*nodes)
-    group.check()
+    group.check(bystander=nodes[-1])
     with group.stage("grow"):
         nodes = list(range(group.size))
         group.apply(nodes)
