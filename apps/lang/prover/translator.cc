@@ -313,7 +313,7 @@ Symbolic Translator::calculate(const Expr& expression) {
   if (stays_in_range) return scalar(result);
   if (encoding.risks.contains(expression.span) || (number_of(left.term) && number_of(right.term))) {
     require(has_64_bits(result), expression, number_overflow);
-  } else if (!has_only_constant_symbols(result)) {
+  } else if (!is_constant(result)) {
     encoding.counters.insert(expression.span);
   }
   const Symbolic& count = left.scale == 1 ? left : right;

@@ -2,6 +2,7 @@
 #include "apps/parley/proving/ado_subjects.h"
 
 #include <algorithm>
+#include <iterator>
 #include <set>
 
 #include "apps/text/suggestion.h"
@@ -21,6 +22,7 @@ AdoSubjects select_subjects(const ado::Module& module, ado::Lemmas lemmas,
                             const std::vector<std::string>& names) {
   AdoSubjects result;
   std::vector<std::string> known;
+  std::vector<std::string> left_out;
   std::set<std::string> unused{names.begin(), names.end()};
   for (std::size_t i = 0; i < module.dapps.size(); ++i) {
     ado::DApp dapp = module.dapps[i];
@@ -42,8 +44,10 @@ AdoSubjects select_subjects(const ado::Module& module, ado::Lemmas lemmas,
     for (const ado::Property& property : module.dapps[i].properties)
       is_selected(property) ? dapp.properties.push_back(property)
                             : uncovered.push_back(property.name);
-    if (std::ranges::count_if(lemmas[i].lemmas, is_selected) == 0 && dapp.properties.empty())
+    if (std::ranges::count_if(lemmas[i].lemmas, is_selected) == 0 && dapp.properties.empty()) {
+      if (names.empty()) left_out.push_back(dapp.name);
       continue;
+    }
     ado::ProofModel model = ado::build_proof_model(module, dapp, lemmas[i]);
     model.uncovered.insert(model.uncovered.begin(), uncovered.begin(), uncovered.end());
     result.subjects.push_back({std::move(model)});
@@ -52,6 +56,8 @@ AdoSubjects select_subjects(const ado::Module& module, ado::Lemmas lemmas,
     result.error = "--invariant: expected " + listed(known) + ", found '" + *unused.begin() + "'";
   } else if (result.subjects.empty()) {
     result.error = "expected an INVARIANT or a LEMMA to prove";
+  } else {
+    std::ranges::move(left_out, std::back_inserter(result.subjects.back().model.uncovered));
   }
   return result;
 }

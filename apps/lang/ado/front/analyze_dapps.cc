@@ -167,7 +167,11 @@ void SourceAnalyzer::inherit_invariants() {
         all = all ? term(Op::And, boolean(), name.span, *std::move(all), std::move(one))
                   : std::move(one);
       }
-      const std::string prefix = names.contains(name.text) ? source->name.text + '_' : "";
+      // A lemma of one of several parts always gets it, so that invariants have the same names as
+      // in `parley check`.
+      const bool needs_prefix =
+          names.contains(name.text) || (source->invariants[i].is_lemma && dapp().parts.size() > 1);
+      const std::string prefix = needs_prefix ? source->name.text + '_' : "";
       add_property(PropertyKind::Invariant, {distinct_name(names, prefix + name.text), name.span},
                    std::move(all).value_or(Expr{}), std::move(frame),
                    source->invariants[i].is_lemma);
