@@ -65,7 +65,7 @@ bool Watchdog::check(WatchedNode& node) const {
       is_stopping_ && limit > 0s && !sample.scales_with_state && node.stuck_for >= stuck_after;
   if (sample.is_user_code && (is_overdue || delays_stop))
     node.monitor->abort_call(sample, is_overdue);
-  const bool may_take_long = sample.is_user_code || sample.scales_with_state;
+  const bool may_take_long = (sample.is_user_code && limit > 0s) || sample.scales_with_state;
   return node.stuck_for < stuck_after || (may_take_long && !is_overdue);
 }
 
