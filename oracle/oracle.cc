@@ -166,6 +166,15 @@ PresenceAnswer Oracle::answer(const PresenceCall& call) const {
   return answer;
 }
 
+std::optional<Bytes> Oracle::adapted_to(ByteView method, std::uint32_t version) const {
+  constexpr std::uint32_t version_with_stalls = 6;
+  std::optional<OracleCall> call = decode_oracle_call(method);
+  if (version >= version_with_stalls || !call || !stalls(call->shape)) return std::nullopt;
+  call->changes.clear();
+  call->closes = 0;
+  return encode_oracle(*call);
+}
+
 bool Oracle::reads_only(ByteView method) const {
   if (decode_presence_call(method)) return true;
   const std::optional<OracleCall> call = decode_oracle_call(method);

@@ -13,6 +13,7 @@
 
 #include "core/api/object.h"
 #include "core/api/presence.h"
+#include "core/api/versioned_object.h"
 #include "oracle/configuration.h"
 #include "oracle/hierarchy/map.h"
 
@@ -27,13 +28,20 @@ inline constexpr std::size_t strangers_max = 1024;
 /// method = a ConfigurationCall, an OracleCall or a PresenceCall
 /// result = the answer of the same name; empty: not understood
 /// snapshot = size of masters' snapshot, that, count (instance:u16 map waiting strangers)*
-class Oracle final : public Object {
+class Oracle final : public Object, public VersionedObject {
  public:
   Bytes apply(ByteView method) override;
   void snapshot(Bytes& out) const override;
   bool restore(ByteView snapshot) override;
   std::unique_ptr<Object> clone() const override { return std::make_unique<Oracle>(*this); }
   bool reads_only(ByteView method) const override;
+  bool reads_only_at(ByteView method, std::uint32_t /*version*/) const override {
+    return reads_only(method);
+  }
+  std::uint64_t stamp_flags_at(std::uint32_t /*version*/) const override { return 0; }
+  /// A replica of release 0.3.0 would not stall, so such a call only reads until none is left. Its
+  /// component repeats the changes.
+  std::optional<Bytes> adapted_to(ByteView method, std::uint32_t version) const override;
   /// Each instance is a part of its own.
   std::optional<Bytes> partition(ByteView method) const override;
 

@@ -9,6 +9,7 @@
 #include "core/api/checkpoint.h"
 #include "core/api/node_delays.h"
 #include "core/api/reconfigure.h"
+#include "core/api/versioned_object.h"
 #include "core/base/assert.h"
 #include "core/objects/diversion.h"
 #include "core/objects/engine_notes.h"
@@ -353,11 +354,17 @@ void ObjectEngine::on_call(const Submit& submit, Effects& effects) {
     effects.push_back(Note{&engine_notes::malformed, {self_.value}});
     return refuse({.kind = CallResultKind::NotSupported});
   }
+  const bool wrapped = submit.port == port_engine_unwrapped;
+  // Other instances call directly, so no host has adapted their methods during an upgrade.
+  if (!wrapped && offered_version_ > std::max(cluster_version_waits, cluster_version())) {
+    const auto* const object = dynamic_cast<const VersionedObject*>(bare_object_);
+    if (auto adapted = object ? object->adapted_to(call->method, cluster_version()) : std::nullopt)
+      call->method = *std::move(adapted);
+  }
   if (const std::optional<CallResult> refusal = refusal_of(*call, effects)) return refuse(*refusal);
   // Pieces belong to a session, so a large method is logged and memoised in every mode.
   const bool uploads = call->method.size() > call_method_size_max;
   const bool once = spec_.memoises && call->mode == CallMode::ExactlyOnce && !call->id;
-  const bool wrapped = submit.port == port_engine_unwrapped;
   const bool only_reads = (once || direct_ != nullptr) && !uploads && !call->id &&
                           (wrapped ? &spec_.object : bare_object_)->reads_only(call->method);
   // Reads are idempotent, so they need no memory of them.

@@ -67,7 +67,6 @@ token_size_max = '60KiB'
 name = 'agreement'
 source = '../apps/examples/agreement/agreement.pf'
 topology = 'rings'
-store = 'journal'
 """
         multicast = (ROOT / "configs/multicast.toml").read_text()
         text += "".join(multicast.partition("[[program]]")[1:])

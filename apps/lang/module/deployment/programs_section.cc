@@ -54,7 +54,7 @@ class ProgramsSection {
     const bool has_program = source != nullptr ? read_source(table, constants, program, read)
                                                : read_use(table, constants, program, read);
     if (has_program) check_requirement(table, read);
-    const bool has_store = read_store(table, has_program, read, program.store);
+    const bool has_store = read_store(table, has_program, read, program);
     const bool has_component = table.entry("component") == nullptr ||
                                read_plugin_key(table, "component", program.component);
     if (!has_program || !has_store || !has_component || !has_topology) return;
@@ -64,13 +64,22 @@ class ProgramsSection {
 
  private:
   /// Protocols over properties may have nothing to store. `is_known`: what the program is.
-  bool read_store(TableReader& table, bool is_known, const ReadProgram& read, PluginUse& store) {
+  bool read_store(TableReader& table, bool is_known, const ReadProgram& read,
+                  ProgramEntry& program) {
+    PluginUse& store = program.store;
     if (table.entry("store") != nullptr) {
       const bool is_right = read_plugin_key(table, "store", store);
       if (!read.stores) store = {};
       return is_right;
     }
     if (!is_known || !read.stores) return is_known;
+    // A deployment stays valid when its protocol begins to stall, as some installed examples have.
+    if (program.definition != nullptr && program.definition->stalls()) {
+      const TomlValue name{
+          .kind = TomlValue::Kind::String, .span = table.place(), .text = "journal"};
+      store = read_plugin_use(reading_, name, PARLEY_KIND_STORE, "store").value_or(PluginUse{});
+      return !store.name.empty();
+    }
     Diagnostic& error =
         reading_.diagnostics
             .error(codes::missing_key, table.place(), "missing key 'store' in " + table.title())
