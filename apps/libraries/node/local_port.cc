@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "apps/host/os/entropy.h"
+#include "apps/host/redis/client_memory.h"
 #include "apps/kv/reply_encoder.h"
 #include "apps/libraries/client/resp.h"
 #include "apps/libraries/node/object_adapter.h"
@@ -93,9 +94,20 @@ void LocalPort::call(InstanceId instance, const std::vector<std::string>& words,
     return finish(local, {.status = CallStatus::NotApplied, .error = "the node is stopping"});
   }
   const Duration left = std::clamp<Duration>(reply->time_left(), {}, call_timeout_max);
+  Bytes call = encode_call(target.call_of(method, left));
+  if (call.size() > resp::ClientMemory::call_size_min) {
+    const ObjectStatus object = parts_.objects.status(instance);
+    if (object.memory_quota != 0 &&
+        call.size() > resp::ClientMemory{}.upload_size_max(object.memory_quota,
+                                                           object.memory_used.value_or(0))) {
+      return finish(
+          local,
+          client::reply_of("-OOM the request exceeds the memory quota. Nothing was applied\r\n"));
+    }
+  }
   reply->mark_sent();
   parts_.objects.submit(
-      {instance, port_call, encode_call(target.call_of(method, left))},
+      {instance, port_call, std::move(call)},
       [this, local, &target, reads = method.reads](const ServiceAnswer& answer) {
         const auto result = answer.value ? decode_result(*answer.value) : std::nullopt;
         std::string bytes;
