@@ -57,6 +57,21 @@ class AdoTest(unittest.TestCase):
         for more, expected in (("", 1), ("LEMMA L == m != 3;", 0), ("LEMMA L == m == 0;", 1)):
             self.assertEqual(prove(self.write(source.replace("$", more)))[0], expected, more)
 
+    def test_a_report_hides_nothing(self) -> None:
+        file = self.write("""
+          ADO A { shared Nat n := 0; method f() { } LEMMA Safe == n == 0; }
+          ADO B { shared Nat n := 0; method f() { n := 1; } INVARIANT Safe == n == 0; }
+          DApp D(a: A, b: B) { proc p() { b.f()!; } }""")
+        self.assertEqual(prove(file, "--invariant", "D.Safe")[0], 1)
+        file = self.write("""
+          ADO A { shared Set<Nat> s := {1}; INVARIANT I == FORALL i IN s : i > 0;
+            method f() { s := {i + 2000000000 : i IN s}; } }
+          ADO B { shared Nat n := 0; method f() { } }
+          TEST t OF B { a: f(); }""")
+        report = prove(file)[1][-1]
+        self.assertIn("B", report["not_covered"])
+        self.assertIn("example.ado:3", " ".join(report["assumptions"]))
+
     def test_refusals_name_the_line(self) -> None:
         for body, claim, construct in cases.REFUSED:
             file = self.write(cases.SOURCE.format(body=body, claim=claim))
