@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 
 #include "core/base/prng.h"
+#include "oracle/hierarchy/shape_flags.h"
 #include "oracle/oracle.h"
 
 namespace parley::oracle::presence_test {
@@ -30,6 +31,14 @@ TEST_F(PresenceTest, WhoWasThereAndIsNotIsGone) {
   const PresenceAnswer told = ask({PrincipalId{1}, PrincipalId{2}, PrincipalId{3}});
   EXPECT_EQ(told.there, PrincipalSet{PrincipalId{1}});
   EXPECT_EQ(told.gone, PrincipalSet{PrincipalId{2}});
+}
+
+TEST_F(PresenceTest, AStallingComponentJoinsOnlyOnceAllReplicasCanStall) {
+  OracleCall join = decode_oracle_call(*oracle_.parse_method("join 7 1")).value();
+  EXPECT_FALSE(oracle_.adapted_to(encode_oracle(join), 5));
+  join.shape.capabilities |= capability_stalls;
+  EXPECT_TRUE(oracle_.reads_only(oracle_.adapted_to(encode_oracle(join), 5).value()));
+  EXPECT_FALSE(oracle_.adapted_to(encode_oracle(join), 6));
 }
 
 TEST_F(PresenceTest, OfWhoNeverJoinedNothingIsKnown) {
