@@ -24,6 +24,10 @@ def never_falls(variable: str) -> str:
     return f"FORALL r IN CORRECT : Replica[r].{variable}' >= Replica[r].{variable}"
 
 
+# A new view hears from a correct member of every quorum that may have committed.
+QUORUMS_INTERSECT = """FORALL r IN CORRECT : Replica[r].opened != NONE =>
+  CARD({c.from : c IN GET(Replica[r].opened).changes} INTERSECT CORRECT) > CARD(R) - Q"""
+
 UNSAFE = [
     pbft("a smaller certificate", "[R >= Q] Prepare", "[R >= Q - 1] Prepare", 2),
     pbft("fewer commits", "[R >= Q, ME, NOONE] Commit", "[R >= Q - 1, ME, NOONE] Commit"),
@@ -38,7 +42,7 @@ UNSAFE = [
     pbft("a view change without certificates", "{prepared[s] : s IN KEYS(prepared)}", "{}"),
     pbft("a return to an old view", "n.view >= AWAITED AND ", ""),
     pbft("fewer view changes", "CARD(n.changes) == Q AND CARD({c.from : c IN n.changes}) == Q",
-         "CARD({c.from : c IN n.changes}) >= Q - 1"),
+         "CARD({c.from : c IN n.changes}) >= Q - 1", lemma=QUORUMS_INTERSECT),
     hotstuff("a smaller certificate", "[R >= Q] Vote", "[R >= Q - 1] Vote", 2),
     hotstuff("two votes in a view", "p.view > MAX({voted,", "p.view >= MAX({voted,"),
     hotstuff("a lock that falls", "MAX({locked, GET(p.justify).parentView})",
