@@ -11,6 +11,7 @@
 #include "apps/service/resp_settings.h"
 #include "apps/service/transfer/upload_sweeper.h"
 #include "apps/service/version_census.h"
+#include "core/kernel/program_lineage.h"
 #include "core/objects/engine.h"
 
 namespace parley {
@@ -320,12 +321,18 @@ void ReplicaSupervisor::send_reports(const ClockReading& now, const PrincipalSet
 
 /// Versions above 2 add only what clients use. An object that they cannot call stays at version 2,
 /// so that an earlier release can still read its log. A partitioned backend learns from the version
-/// that all members know its newer statements.
+/// that all members know its newer statements, and an Oracle that they can all stall.
 std::uint32_t ReplicaSupervisor::version_to_offer() const {
   const bool has_clients =
       is_callable(parts_.tables.deployment, std::string{base_name(route_.name)}) ||
       (parts_.options.serves_managed_objects && managed_ != nullptr);
-  return has_clients || partitions_ != nullptr || reported_version_ >= cluster_version_waits
+  const bool must_stall =
+      std::ranges::any_of(parts_.tables.deployment.programs, [&](const ProgramEntry& program) {
+        return program.definition != nullptr && program.definition->stalls() &&
+               std::ranges::count(program.wires, route_.id, &Wire::to) > 0;
+      });
+  return has_clients || must_stall || partitions_ != nullptr ||
+                 reported_version_ >= cluster_version_waits
              ? engine().version_supported()
              : cluster_version_baseline;
 }

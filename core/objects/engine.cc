@@ -356,7 +356,10 @@ void ObjectEngine::on_call(const Submit& submit, Effects& effects) {
   }
   const bool wrapped = submit.port == port_engine_unwrapped;
   // Other instances call directly, so no host has adapted their methods during an upgrade.
-  if (!wrapped && offered_version_ > std::max(cluster_version_waits, cluster_version())) {
+  // Only traces of earlier releases offer a version between the two.
+  const bool has_current_host = settings_ && (offered_version_ == cluster_version_baseline ||
+                                              offered_version_ > cluster_version_waits);
+  if (!wrapped && has_current_host && cluster_version() < cluster_version_supported) {
     const auto* const object = dynamic_cast<const VersionedObject*>(bare_object_);
     if (auto adapted = object ? object->adapted_to(call->method, cluster_version()) : std::nullopt)
       call->method = *std::move(adapted);

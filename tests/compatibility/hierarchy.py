@@ -188,6 +188,8 @@ def change_members(group: Group) -> None:
     group.write(nodes, bystander=nodes[-1])
     group.start(*nodes)
     group.check(bystander=nodes[-1])
+    # Stalling components wait until no replica of the Oracle can run release 0.3.0.
+    assert re.search(rb'parley_cluster_version\{.*"oracle".*\} [6-9]', group.http(0, "metrics"))
     with group.stage("grow"):
         nodes = list(range(group.size))
         group.apply(nodes)
