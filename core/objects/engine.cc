@@ -361,8 +361,12 @@ void ObjectEngine::on_call(const Submit& submit, Effects& effects) {
                                               offered_version_ > cluster_version_waits);
   if (!wrapped && has_current_host && cluster_version() < cluster_version_supported) {
     const auto* const object = dynamic_cast<const VersionedObject*>(bare_object_);
-    if (auto adapted = object ? object->adapted_to(call->method, cluster_version()) : std::nullopt)
+    if (auto adapted =
+            object ? object->adapted_to(call->method, cluster_version()) : std::nullopt) {
       call->method = *std::move(adapted);
+      // Other hosts learn that the version has risen only by announcing theirs again.
+      if (!members_->members.contains(self_)) announced_epoch_.reset();
+    }
   }
   if (const std::optional<CallResult> refusal = refusal_of(*call, effects)) return refuse(*refusal);
   // Pieces belong to a session, so a large method is logged and memoised in every mode.
