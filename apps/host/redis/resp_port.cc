@@ -209,8 +209,10 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
   }
 
   void log_changed_limits() {
+    // A backend has no status until it has started.
+    if (!parts_.service.running() || cluster_version() <= cluster_version_waits) return;
     const ObjectStatus object = parts_.objects.status(facts_.instance);
-    if (object.memory_quota == 0 || object.cluster_version <= cluster_version_waits) return;
+    if (object.memory_quota == 0) return;
     const std::string text = describe_limits(limits_of_full_store(
         resp_of(parts_.tables.deployment), memory_.limit, object.memory_quota));
     if (std::exchange(logged_limits_, text) != text) log_info(facts_.node, text);
