@@ -252,7 +252,7 @@ def the_compatibility_changes_node_by_node(build: Path) -> None:
             # A node whose host still accepts connections may have clients.
             address = tomllib.loads(text)["principals"]["r2"]["address"]
             with socket.create_server((HOST, int(address.rpartition(":")[2]))):
-                wait_until("the reply names r2", lambda: "by r2;" in str(ask(older, "CLIENT UNPAUSE")))
+                wait_until("r2 is named", lambda: "by r2;" in str(ask(older, "CLIENT UNPAUSE")))
         for port, name in ((older, "parley"), (newer, "redis")):
             expect(as_map(ask(port, "HELLO"))["server"], name)
             expect(ask(port, "LRANGE numbers 0 -1"), ["0.1", "0.10000000000000001"])
