@@ -293,8 +293,11 @@ int oracle_evict(const OracleRequest& request) {
          ++one.value) {
       if (reading.component(one) != request.component) continue;
       is_known = true;
-      const HttpAnswer answer =
-          reading.client->call(fmt::format("leave {} {}", program.value, one.value));
+      const std::string method = fmt::format("leave {} {}", program.value, one.value);
+      HttpAnswer answer = reading.client->call(method);
+      // An election leaves the outcome unknown, and an eviction may be repeated.
+      for (int repeats = 2; repeats > 0 && answer.status != 200; --repeats)
+        answer = reading.client->call(method);
       if (answer.status != 200) {
         return fail(exit_code::unavailable, "the Oracle does not answer: " + reason_of(answer));
       }
