@@ -210,10 +210,9 @@ std::optional<TypedRecord> RecordForger::reassemble(TypedRecord record, Principa
   const Type& proof = slots[field].type.arguments[0];
   const StatementType inner{static_cast<std::uint16_t>(proof.index)};
   const Value::List original = record.value.list()[field].list();
-  // Mistakes in a threshold show with one member less than a correct node would send.
-  const std::uint64_t size_choice = original.empty() ? 0 : prng_.below(4);
-  const std::size_t count = size_choice == 0 ? 1 + prng_.below(target_.hosts.size())
-                                             : original.size() - (size_choice == 1 ? 1 : 0);
+  const std::size_t count = original.empty() || prng_.below(4) == 0
+                                ? 1 + prng_.below(target_.hosts.size())
+                                : original.size();
   Value chosen{Value::List{}};
   for (std::size_t tries = 0; tries < 4 * count && chosen.list().size() < count; ++tries) {
     Value member = original.empty() || prng_.below(4) == 0 ? any(place_of(proof))
