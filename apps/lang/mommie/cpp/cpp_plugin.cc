@@ -186,8 +186,8 @@ std::string description(const Program& program, const SourceText& source) {
   return std::string{"PluginDescription{.kind = "} +
          (object ? "PARLEY_KIND_BACKEND" : "PARLEY_KIND_PROGRAM") +
          ", .name = " + cpp_literal(plugin_name(program)) + ", .version = " + cpp_version(source) +
-         ", .maturity = PARLEY_PROGRAM_MATURITY" +
-         ", .fault_model = PARLEY_FAULT_MODEL_" + (byzantine ? "BYZANTINE" : "CRASH") +
+         ", .maturity = PARLEY_PROGRAM_MATURITY" + ", .fault_model = PARLEY_FAULT_MODEL_" +
+         (byzantine ? "BYZANTINE" : "CRASH") +
          (object ? ", .guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG" : "") +
          (object && has_clients ? " | PARLEY_GUARANTEE_BYZANTINE" : "") +
          ", .summary = " + cpp_column("Compiled from " + source.name + '.') + '}';
