@@ -9,6 +9,7 @@
 #include "apps/kv/config_command.h"
 #include "apps/kv/data_queue.h"
 #include "apps/kv/node_status.h"
+#include "apps/kv/stopped_peers.h"
 
 namespace parley::resp {
 namespace {
@@ -101,6 +102,7 @@ void Consultation::take_stored(CommandReply reply) {
 }
 
 CommandReply answer_peer(const PortFacts& facts, SessionHost& host, const Words& question) {
+  if (is_fence(question)) return fence_clients(host, question);
   if (ControlCaller caller; controls_clients(question))
     return control_local_clients(facts, host, question, caller);
   return question.size() < 2 ? client_counts(host)

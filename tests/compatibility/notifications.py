@@ -11,6 +11,7 @@ import sys
 import tomllib
 from pathlib import Path
 
+from partitions import PartitionableParley
 from servers import HOST, Parley, Reply, Servers, as_map, ask, read_reply, running, wait_until
 
 
@@ -227,7 +228,25 @@ def a_node_without_a_quorum_releases_its_clients(servers: Servers) -> None:
     expect("s_down" in str(as_map(ask(port, "SENTINEL MASTER kv"))["flags"]), True)
     expect(str(ask(port, "CLUSTER SLOTS")).split()[0], "-CLUSTERDOWN")
     expect("role:master" in str(ask(port, "INFO")), False)
-    expect(ask(port, "CLIENT UNPAUSE"), "OK")
+    expect("not confirmed" in str(ask(port, "CLIENT UNPAUSE")), True)
+
+
+def a_node_that_only_seemed_stopped_closes_its_connections(build: Path) -> None:
+    cluster = PartitionableParley(build)
+    with running(cluster):
+        caller, _, hidden = cluster.ports
+        wait_until("the store serves", lambda: ask(caller, "SET k v") == "OK")
+        older = Client(hidden, "CLIENT SETNAME older")
+        wait_until("it is listed", lambda: "older" in str(ask(caller, "CLIENT LIST")))
+        with cluster.links[0, 2].rejecting(), cluster.links[2, 0].rejecting():
+            expect("by r2;" in str(ask(caller, "CLIENT KILL NAME older")), True)
+            with cluster.links[1, 2].rejecting(), cluster.links[2, 1].rejecting():
+                wait_until("r2 is skipped", lambda: ask(caller, "CLIENT KILL NAME older") == "0")
+                expect("not confirmed" in str(ask(hidden, "CLIENT UNPAUSE")), True)
+                expect(older.read(), "OK")
+                older.send("ECHO open")
+                expect(older.read(), "open")
+        expect(older.read_to_end(), 0)
 
 
 def the_compatibility_changes_node_by_node(build: Path) -> None:
@@ -277,6 +296,7 @@ def main() -> int:
     parser.add_argument("--build", type=Path, default=Path("build"), help="has bin/ and plugins/")
     build = parser.parse_args().build
     the_compatibility_changes_node_by_node(build)
+    a_node_that_only_seemed_stopped_closes_its_connections(build)
     with running(Parley(build)) as servers:
         for check in CHECKS:
             check(servers)

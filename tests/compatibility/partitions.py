@@ -15,17 +15,34 @@ from servers import HOST, Parley
 class Link:
     """Forwards connections to a port. While it is cut, it holds their bytes and closes nothing."""
 
-    def __init__(self, target: int) -> None:
+    def __init__(self, target: int, port: int) -> None:
         self.target = target
-        self.listener = socket.create_server((HOST, 0))
+        self.port = port
+        self.connections: list[socket.socket] = []
         self.is_open = threading.Event()
         self.is_open.set()
-        threading.Thread(target=self.accept, daemon=True).start()
+        self.listen()
 
-    def accept(self) -> None:
-        with self.listener, contextlib.suppress(OSError):
+    def listen(self) -> None:
+        self.listener = socket.create_server((HOST, self.port))
+        threading.Thread(target=self.accept, args=(self.listener,), daemon=True).start()
+
+    @contextlib.contextmanager
+    def rejecting(self) -> Iterator[None]:
+        """Closes its connections and refuses new ones, as some firewalls do."""
+        for each in (self.listener, *self.connections):
+            with contextlib.suppress(OSError):
+                each.shutdown(socket.SHUT_RDWR)
+        try:
+            yield
+        finally:
+            self.listen()
+
+    def accept(self, listener: socket.socket) -> None:
+        with listener, contextlib.suppress(OSError):
             while True:
-                near, _ = self.listener.accept()
+                near, _ = listener.accept()
+                self.connections.append(near)
                 threading.Thread(target=self.serve, args=(near,), daemon=True).start()
 
     def serve(self, near: socket.socket) -> None:
@@ -53,13 +70,13 @@ class PartitionableParley(Parley):
         self.closing_on_outage()
         ports = re.findall(r'address = "[\d.]+:(\d+)"', self.deployment.read_text())
         pairs = itertools.permutations(range(len(ports)), 2)
-        self.links = {(near, far): Link(int(ports[far])) for near, far in pairs}
+        self.links = {pair: Link(int(ports[pair[1]]), self.reserve_port()) for pair in pairs}
 
     def command(self, index: int) -> list[str]:
         text = self.deployment.read_text()
         for (near, _), link in self.links.items():
             if near == index:
-                text = text.replace(f':{link.target}"', f':{link.listener.getsockname()[1]}"')
+                text = text.replace(f':{link.target}"', f':{link.port}"')
         own = self.folder / f"r{index}.toml"
         own.write_text(text)
         return [self.program, "run", str(own), "--node", f"r{index}"]

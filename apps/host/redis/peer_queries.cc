@@ -5,7 +5,7 @@
 #include "apps/host/links/links.h"
 #include "apps/host/os/entropy.h"
 #include "apps/kv/client_control.h"
-#include "apps/service/resp_settings.h"
+#include "apps/service/object_service.h"
 
 namespace parley::resp {
 namespace {
@@ -18,8 +18,9 @@ constexpr Duration peer_link_wait_max = 500ms;
 
 }  // namespace
 
-PeerQueries::PeerQueries(const ClientPortParts& parts, Answerer answerer)
+PeerQueries::PeerQueries(const ClientPortParts& parts, const PortFacts& facts, Answerer answerer)
     : parts_(parts),
+      facts_(facts),
       answerer_(std::move(answerer)),
       last_round_(random_number()),
       timer_(parts.loop, [this] { on_timer(); }) {}
@@ -43,19 +44,60 @@ PrincipalSet PeerQueries::reachable() const {
   return linked;
 }
 
+/// Programs of release 0.3.0 expect success while a node is down. A node that refuses connections
+/// from all others cannot serve the store, unless such nodes are a majority of its members.
+PrincipalSet PeerQueries::skip_stopped() {
+  if (!facts_.has_object()) return {};
+  const SharedMembership membership = parts_.objects.driver().membership(facts_.instance);
+  if (membership == nullptr) return {};
+  const PrincipalSet& members = membership->members;
+  // A member without a Redis port is not asked whom it reaches.
+  if (!peers().includes(members - PrincipalSet{parts_.self})) return {};
+  PrincipalSet stopped;
+  peers().for_each([&](PrincipalId peer) {
+    if (!parts_.links.hears(peer) && parts_.links.statistics().peers[peer.value].is_stopped)
+      stopped.insert(peer);
+  });
+  if (2 * (stopped & members).size() > members.size()) return {};
+  if (rounds_.empty() && stopped_.empty()) timer_.start_after(peer_deadline_interval);
+  stopped_.note_skipped(stopped, SteadyClock::now().time_since_epoch());
+  return stopped;
+}
+
+void PeerQueries::fence_returned() {
+  const SteadyClock::time_point now = SteadyClock::now();
+  reachable().for_each([&](PrincipalId peer) {
+    const std::optional<Words> fence = stopped_.fence_for(peer, now.time_since_epoch());
+    if (!fence) return;
+    begin({.question = encode_words(unstamped, *fence),
+           .links_deadline = now,
+           .deadline = now + facts_.request_timeout,
+           .done = [](const auto& /*answers*/) {},
+           .controls = true,
+           .unasked = PrincipalSet{peer},
+           .unconfirmed = {},
+           .stopped = {},
+           .fenced_at = now.time_since_epoch()});
+  });
+}
+
 void PeerQueries::ask(const Words& question, Duration timeout, Ask::Done done) {
   const bool controls = controls_clients(question);
-  if (rounds_.empty()) timer_.start_after(peer_deadline_interval);
+  if (rounds_.empty() && stopped_.empty()) timer_.start_after(peer_deadline_interval);
   const SteadyClock::time_point now = SteadyClock::now();
-  Round round{.question = encode_words(unstamped, question),
-              .links_deadline = controls ? now + peer_link_wait_max : now,
-              .deadline = now + timeout,
-              .done = std::move(done),
-              .controls = controls,
-              .unasked = peers(),
-              .unconfirmed = controls ? peers() : PrincipalSet{}};
+  begin({.question = encode_words(unstamped, question),
+         .links_deadline = controls ? now + peer_link_wait_max : now,
+         .deadline = now + timeout,
+         .done = std::move(done),
+         .controls = controls,
+         .unasked = peers(),
+         .unconfirmed = controls ? peers() : PrincipalSet{},
+         .stopped = peers()});
+}
+
+void PeerQueries::begin(Round round) {
   ask_linked(++last_round_, round);
-  if (rounds_.emplace(last_round_, std::move(round)).first->second.is_over(now))
+  if (rounds_.emplace(last_round_, std::move(round)).first->second.is_over(SteadyClock::now()))
     finish(last_round_);
 }
 
@@ -84,9 +126,12 @@ void PeerQueries::send(PrincipalId to, std::uint64_t round, std::uint8_t kind, B
 
 void PeerQueries::run_controls() {
   for (const auto& [from, round, words] : std::exchange(controls_, {})) {
-    const CommandReply answer = answerer_(words);
+    CommandReply::Array answer{answerer_(words)};
+    if (!is_fence(words))
+      skip_stopped().for_each(
+          [&](PrincipalId peer) { answer.push_back(number_reply(peer.value)); });
     if (reachable().contains(from))
-      send(from, round, peer_answer, encode_command_reply(answer), true);
+      send(from, round, peer_answer, encode_command_reply({std::move(answer)}), true);
   }
   parts_.links.flush();
 }
@@ -104,7 +149,7 @@ bool PeerQueries::on_frame(PrincipalId from, ByteView frame) {
   const auto is_authentic = [&] { return parts_.links.greeter().verifies(from, body, in.bytes()); };
   if (kind == peer_question) {
     const std::optional<Command> question = decode_command(content);
-    if (question && controls_clients(question->words)) {
+    if (question && (controls_clients(question->words) || is_fence(question->words))) {
       if (is_authentic()) controls_.push_back({from, number, question->words});
       control_timer_.start_after({});
     } else if (question && reachable().contains(from)) {
@@ -117,12 +162,21 @@ bool PeerQueries::on_frame(PrincipalId from, ByteView frame) {
   if (found == rounds_.end() || !found->second.awaited.contains(from)) return true;
   Round& round = found->second;
   round.awaited.erase(from);
-  // Release 0.3.0 takes every question for CLIENT LIST, and so never answers with a number.
+  // Release 0.3.0 takes every question for CLIENT LIST, so it confirms nothing and cannot be
+  // fenced.
+  if (round.fenced_at) stopped_.note_fenced(from, *round.fenced_at);
   std::optional<CommandReply> answer = decode_command_reply(content);
-  if (answer && (!round.controls ||
-                 (std::holds_alternative<std::int64_t>(answer->value) && is_authentic()))) {
-    round.answers.push_back(*std::move(answer));
+  if (!answer || !round.controls) {
+    if (answer) round.answers.push_back(*std::move(answer));
+  } else if (const std::span<const CommandReply> items = items_in(*answer);
+             !items.empty() && std::holds_alternative<std::int64_t>(items[0].value) &&
+             is_authentic()) {
+    round.answers.push_back(items[0]);
     round.unconfirmed.erase(from);
+    for (const PrincipalId peer : round.stopped.members()) {
+      if (std::ranges::count(items.subspan(1), number_reply(peer.value)) == 0)
+        round.stopped.erase(peer);
+    }
   }
   if (round.is_over(SteadyClock::now())) finish(number);
   return true;
@@ -130,13 +184,10 @@ bool PeerQueries::on_frame(PrincipalId from, ByteView frame) {
 
 void PeerQueries::finish(std::uint64_t round) {
   Round ended = std::move(rounds_.extract(round).mapped());
-  const Deployment& deployment = parts_.tables.deployment;
+  if (!ended.unconfirmed.empty() && !facts_.like_valkey)
+    ended.unconfirmed -= ended.stopped & skip_stopped();
   ended.unconfirmed.for_each([&](PrincipalId peer) {
-    // A stopped node has no clients, and programs of release 0.3.0 expect success while it is down.
-    const bool is_excused = !resp_of(deployment).like_valkey && !parts_.links.hears(peer) &&
-                            parts_.links.statistics().peers[peer.value].is_stopped;
-    if (!is_excused)
-      ended.answers.push_back(unconfirmed_by(deployment.principals[peer.value].name));
+    ended.answers.push_back(unconfirmed_by(parts_.tables.deployment.principals[peer.value].name));
   });
   ended.done(encode_result({CallResultKind::Ok, encode_command_reply({std::move(ended.answers)})}));
 }
@@ -148,7 +199,8 @@ void PeerQueries::on_timer() {
     if (now < round.links_deadline) ask_linked(number, round);
     if (round.is_over(now)) finish(number);
   }
-  if (!rounds_.empty()) timer_.start_after(peer_deadline_interval);
+  if (!stopped_.empty()) fence_returned();
+  if (!rounds_.empty() || !stopped_.empty()) timer_.start_after(peer_deadline_interval);
 }
 
 }  // namespace parley::resp

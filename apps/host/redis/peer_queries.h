@@ -6,12 +6,16 @@
 // handshake.
 //
 //   message = 0xFF to:varint round:u64 kind:u8 content:bytes     kind: 16 Command, 17 CommandReply
+//
+// The answer to a question that acts on clients is an array of numbers: its result, and the peers
+// that the answering node finds stopped.
 #pragma once
 
 #include <map>
 
 #include "apps/host/node/client_port.h"
 #include "apps/kv/ask.h"
+#include "apps/kv/stopped_peers.h"
 
 namespace parley::resp {
 
@@ -19,8 +23,8 @@ class PeerQueries {
  public:
   using Answerer = std::function<CommandReply(const Words& question)>;
 
-  /// `parts` outlives this.
-  PeerQueries(const ClientPortParts& parts, Answerer answerer);
+  /// `parts` and `facts` outlive this.
+  PeerQueries(const ClientPortParts& parts, const PortFacts& facts, Answerer answerer);
 
   /// The other nodes that have a Redis port.
   PrincipalSet peers() const;
@@ -38,8 +42,10 @@ class PeerQueries {
     bool controls;
     PrincipalSet unasked;
     PrincipalSet unconfirmed;
+    PrincipalSet stopped;  ///< According to all peers that have answered.
     PrincipalSet awaited{};
     CommandReply::Array answers{};
+    std::optional<Duration> fenced_at{};
 
     bool is_over(SteadyClock::time_point now) const {
       return deadline <= now || (awaited.empty() && (unasked.empty() || links_deadline <= now));
@@ -54,6 +60,10 @@ class PeerQueries {
 
   /// The peers that have a link. It dials the others.
   PrincipalSet reachable() const;
+  /// Returns the peers that need not confirm a command, and remembers to fence them.
+  PrincipalSet skip_stopped();
+  void fence_returned();
+  void begin(Round round);
   void ask_linked(std::uint64_t number, Round& round) const;
   void send(PrincipalId to, std::uint64_t round, std::uint8_t kind, ByteView content,
             bool seals) const;
@@ -62,10 +72,12 @@ class PeerQueries {
   void on_timer();
 
   const ClientPortParts& parts_;
+  const PortFacts& facts_;
   Answerer answerer_;
   std::map<std::uint64_t, Round> rounds_;
   std::uint64_t last_round_;
   LoopTimer timer_;
+  StoppedPeers stopped_;
   /// They run in a task of their own, because closing a client calls the driver.
   std::vector<Control> controls_;
   LoopTimer control_timer_{parts_.loop, [this] { run_controls(); }};

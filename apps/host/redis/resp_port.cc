@@ -342,8 +342,9 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
   std::optional<SteadyClock::time_point> refused_at_;
   SteadyClock::time_point started_ = SteadyClock::now();
   std::uint64_t last_id_ = parts_.self.value * client_ids_per_node;
-  PeerQueries peers_{
-      parts_, [this](const Words& question) { return answer_peer(facts_, *this, question); }};
+  PeerQueries peers_{parts_, facts_, [this](const Words& question) {
+                       return answer_peer(facts_, *this, question);
+                     }};
 };
 
 /// Stands in for the object of a port that has none.

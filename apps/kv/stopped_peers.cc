@@ -1,0 +1,36 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/kv/stopped_peers.h"
+
+#include "apps/kv/command_words.h"
+
+namespace parley::resp {
+
+void StoppedPeers::note_skipped(const PrincipalSet& peers, Duration now) {
+  peers.for_each([&](PrincipalId peer) { skipped_at_[peer] = now; });
+}
+
+std::optional<Words> StoppedPeers::fence_for(PrincipalId peer, Duration now) const {
+  const auto found = skipped_at_.find(peer);
+  if (found == skipped_at_.end()) return std::nullopt;
+  return Words{"FENCE", std::to_string((now - found->second) / 1ms)};
+}
+
+void StoppedPeers::note_fenced(PrincipalId peer, Duration asked_at) {
+  if (const auto found = skipped_at_.find(peer);
+      found != skipped_at_.end() && found->second <= asked_at)
+    skipped_at_.erase(found);
+}
+
+bool is_fence(const Words& question) {
+  return question.size() == 2 && question[0] == "FENCE" && integer_of(question[1]);
+}
+
+CommandReply fence_clients(SessionHost& host, const Words& question) {
+  std::vector<ClientInfo> clients = host.clients();
+  const std::int64_t age_min_ms = integer_of(question[1]).value();
+  std::erase_if(clients, [&](const ClientInfo& client) { return client.age / 1ms < age_min_ms; });
+  for (const ClientInfo& client : clients) host.disconnect(client.id);
+  return number_reply(clients.size());
+}
+
+}  // namespace parley::resp
