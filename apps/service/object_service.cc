@@ -11,6 +11,7 @@
 #include "apps/service/handovers.h"
 #include "apps/service/resp_settings.h"
 #include "core/api/valkey_compatibility.h"
+#include "core/objects/branch_ports.h"
 #include "core/objects/diversion.h"
 #include "core/objects/engine.h"
 
@@ -218,11 +219,10 @@ InstanceId ObjectService::hosted(InstanceId instance) const {
 /// Addresses the request to the serving instance. Returns why it must not go there, or null.
 const char* ObjectService::reroute(Pending& pending) {
   ServiceRequest& request = pending.request;
-  const bool names_branch =
-      request.port == port_invoke || request.port == port_push || request.port == port_abandon;
   const InstanceId next =
-      names_branch ? handovers_->holder_of(request.instance, Reader{request.value}.varint())
-                   : serving(request.instance);
+      names_branch(request.port)
+          ? handovers_->holder_of(request.instance, Reader{request.value}.varint())
+          : serving(request.instance);
   if (next != request.instance) {
     if ((request.port == port_call || request.port == port_invoke) &&
         !handovers_->keeps_syntax(request.instance))

@@ -11,6 +11,7 @@
 #include "core/api/reconfigure.h"
 #include "core/api/versioned_object.h"
 #include "core/base/assert.h"
+#include "core/objects/branch_ports.h"
 #include "core/objects/diversion.h"
 #include "core/objects/engine_notes.h"
 #include "core/objects/method_partition.h"
@@ -109,8 +110,7 @@ void ObjectEngine::on_submit(Submit submit, Effects& effects) {
   if (submit.port == port_call || submit.port == port_engine_unwrapped)
     return on_call(submit, effects);
   Bytes shifted;
-  if (spec_.branch_offset != 0 &&
-      (submit.port == port_invoke || submit.port == port_push || submit.port == port_abandon)) {
+  if (spec_.branch_offset != 0 && names_branch(submit.port)) {
     Reader in{submit.value};
     Writer{shifted}.varint(in.varint() - spec_.branch_offset);
     Writer{shifted}.raw(in.rest());

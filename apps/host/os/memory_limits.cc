@@ -9,6 +9,8 @@
 #include <fstream>
 #include <string>
 
+#include "apps/text/minus_or_zero.h"
+
 namespace parley {
 namespace {
 
@@ -30,10 +32,6 @@ constexpr std::uint64_t log_sixteenths = 1;
 constexpr std::uint64_t largest_command_bytes = 320 * one_mib;
 /// On a large node, the rest is for clients and commands while there are two versions of the state.
 constexpr std::uint64_t quota_percent_max = 34;
-
-std::uint64_t minus_or_zero(std::uint64_t from, std::uint64_t amount) {
-  return from - std::min(from, amount);
-}
 
 /// The quotas of all replicas of a node that has `room` beyond what it takes when it is `idle`.
 std::uint64_t quota_of_node(std::uint64_t room, std::uint64_t idle, bool copies_state) {

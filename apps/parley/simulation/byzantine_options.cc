@@ -10,7 +10,7 @@ namespace parley {
 namespace {
 
 /// An empty list has one empty item, which is then reported as an unknown name.
-std::vector<std::string> comma_separated(std::string_view list) {
+std::vector<std::string> split_at_commas(std::string_view list) {
   std::vector<std::string> items;
   for (std::size_t begin = 0; begin <= list.size();) {
     const std::size_t end = std::min(list.find(',', begin), list.size());
@@ -23,7 +23,7 @@ std::vector<std::string> comma_separated(std::string_view list) {
 Result<std::vector<Behaviour>> parse_behaviours(std::string_view list) {
   std::vector<Behaviour> behaviours;
   if (list == "none") return behaviours;
-  for (const std::string& name : comma_separated(list)) {
+  for (const std::string& name : split_at_commas(list)) {
     if (const std::optional<Behaviour> behaviour = behaviour_named(name)) {
       behaviours.push_back(*behaviour);
       continue;
@@ -39,7 +39,7 @@ Result<std::vector<Behaviour>> parse_behaviours(std::string_view list) {
 
 Status apply_byzantine_options(const SimulateRequest& request, ByzantinePlan& plan) {
   plan.count = request.byzantine.value_or(plan.count);
-  if (request.among) plan.among = comma_separated(*request.among);
+  if (request.among) plan.among = split_at_commas(*request.among);
   if (request.behaviours) {
     Result<std::vector<Behaviour>> behaviours = parse_behaviours(*request.behaviours);
     if (!behaviours) return behaviours.error();

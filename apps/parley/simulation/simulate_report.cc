@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "apps/parley/campaign/checks_report.h"
+#include "apps/text/comma_separated.h"
 #include "apps/text/json_writer.h"
 #include "core/text/text.h"
 
@@ -27,16 +28,10 @@ std::string replay_command(const SimulateOutcome& outcome, const RunReport& run)
                      outcome.options);
 }
 
-std::string joined(const std::vector<std::string>& names) {
-  std::string list;
-  for (const std::string& name : names) list += (list.empty() ? "" : ", ") + name;
-  return list;
-}
-
 std::string joined(const std::vector<FaultClass>& faults) {
   std::vector<std::string> names;
   for (const FaultClass fault : faults) names.emplace_back(name_of(fault));
-  return names.empty() ? "none" : joined(names);
+  return names.empty() ? "none" : comma_separated(names);
 }
 
 std::vector<std::string> behaviours_of(const RunReport& run) {
@@ -96,8 +91,9 @@ std::string violation_text(const SimulateOutcome& outcome, const RunReport& run)
       fmt::format("\nseed {}: {}: {}\n  faults: {}\n", run.seed, run.violation->invariant,
                   run.violation->message, joined(run.faults));
   if (!run.byzantine.empty()) {
-    out += fmt::format("  Byzantine: {} ({})\n", joined(run.byzantine),
-                       run.behaviours.empty() ? "no behaviour" : joined(behaviours_of(run)));
+    out +=
+        fmt::format("  Byzantine: {} ({})\n", comma_separated(run.byzantine),
+                    run.behaviours.empty() ? "no behaviour" : comma_separated(behaviours_of(run)));
   }
   for (const std::string& line : run.log) out += fmt::format("    {}\n", line);
   return out + fmt::format("  again:  {}\n", replay_command(outcome, run));
@@ -142,7 +138,7 @@ std::string summary(const SimulateOutcome& outcome) {
     out += fmt::format("; {} stopped with an excuse", count_text(excused, "run"));
   }
   if (!outcome.notes_missed.empty()) {
-    out += "; notes expected and not reached: " + joined(outcome.notes_missed);
+    out += "; notes expected and not reached: " + comma_separated(outcome.notes_missed);
   }
   return out + '\n';
 }
@@ -176,7 +172,7 @@ std::string shards_text(const SimulateOutcome& outcome) {
   }
   if (missing.size() > listed_max)
     names.push_back(fmt::format("{} more", missing.size() - listed_max));
-  return names.empty() ? "" : "  missing shards: " + joined(names) + '\n';
+  return names.empty() ? "" : "  missing shards: " + comma_separated(names) + '\n';
 }
 
 void write_shard(JsonWriter& json, const SimulateOutcome& outcome, const ShardRecord& record) {
@@ -204,7 +200,7 @@ std::string statistics_text(const SimulateOutcome& outcome) {
                   count_text(report.machine_steps, "machine step"), seconds(outcome.elapsed),
                   per_second(report.machine_steps, outcome.elapsed), seconds(report.virtual_time));
   if (!outcome.never_reached.empty()) {
-    out += fmt::format("notes never reached: {}\n", joined(outcome.never_reached));
+    out += fmt::format("notes never reached: {}\n", comma_separated(outcome.never_reached));
   }
   return out;
 }

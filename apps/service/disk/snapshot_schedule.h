@@ -8,13 +8,10 @@
 #include <algorithm>
 #include <optional>
 
+#include "apps/text/minus_or_zero.h"
 #include "core/api/checkpoint.h"
 
 namespace parley {
-
-constexpr std::uint64_t minus_or_zero(std::uint64_t from, std::uint64_t taken) {
-  return from - std::min(from, taken);
-}
 
 class SnapshotSchedule {
  public:
