@@ -27,7 +27,6 @@ constexpr Duration deferral_pause_max = 50ms;
 /// A busy queue always has an element on its way to some client. This is a little longer than the
 /// object waits for one client, so that the object gets to drop a client whose node is down.
 constexpr Duration deferral_max = 1'200ms;
-constexpr Duration queue_review_interval = 20ms;
 constexpr Duration space_poll_interval = 10ms;
 constexpr Duration pull_wait_max = 1s;
 constexpr const char* node_is_stopping = "the node is stopping";
@@ -92,7 +91,10 @@ ObjectService::ObjectService(ServiceDriver& driver, const Tables& tables, Princi
       options_(options),
       handovers_(std::make_unique<Handovers>(*this, options.handover)),
       held_timer_(driver.make_timer([this] { release_held(); })),
-      review_timer_(driver.make_timer([this] { review_queues(); })) {
+      queues_(driver, options.admitted_calls_max, [this](InstanceId object) {
+        const ObjectEngine* const engine = engine_of(object);
+        return engine == nullptr ? std::nullopt : std::optional{engine->uploaded_pieces()};
+      }) {
   follow_instances();
 }
 
@@ -146,7 +148,7 @@ void ObjectService::stop() {
   for (const SharedPending& pending : std::exchange(held_, {})) {
     pending->finish(refusal_of(pending->request, node_is_stopping));
   }
-  for (auto& [key, queue] : queues_) queue.refuse_all(node_is_stopping);
+  queues_.refuse_all(node_is_stopping);
 }
 
 void ObjectService::submit(ServiceRequest request, Done done) {
@@ -307,8 +309,7 @@ bool ObjectService::admit(const SharedPending& pending, Duration now, bool has_q
   const ServiceRequest& request = pending->request;
   if (request.port != port_call || dapp_of(tables_.deployment, request.instance) != nullptr)
     return has_space(pending, now);
-  const std::pair key{request.instance, class_of_call(request.value)};
-  AdmissionQueue& queue = queues_.try_emplace(key, options_.admitted_calls_max).first->second;
+  AdmissionQueue& queue = queues_.queue_for(request.instance, request.value);
   if (has_queued || queue.admits()) {
     // Only now, or a long queue would look like a full disk.
     if (!has_space(pending, now)) return false;
@@ -328,8 +329,7 @@ bool ObjectService::admit(const SharedPending& pending, Duration now, bool has_q
     if (running_) return answer_soon(pending, refusal_of(pending->request, why));
     pending->finish(refusal_of(pending->request, why));
   };
-  queue.wait({pending->deadline, request.timeout, request.is_awaited, resume, refuse});
-  if (!std::exchange(reviews_queues_, true)) review_timer_->start_after(queue_review_interval);
+  queues_.wait(queue, {pending->deadline, request.timeout, request.is_awaited, resume, refuse});
   return false;
 }
 
@@ -346,27 +346,6 @@ bool ObjectService::has_space(const SharedPending& pending, Duration now) {
     hold(pending);
   }
   return !claim.refusal && !claim.must_wait;
-}
-
-void ObjectService::review_queues() {
-  const Duration now = driver_.now();
-  reviews_queues_ = false;
-  for (auto& [key, queue] : queues_) {
-    if (const ObjectEngine* const engine = engine_of(key.first);
-        engine != nullptr && key.second == CallClass::Upload) {
-      const std::uint64_t pieces = engine->uploaded_pieces();
-      if (std::exchange(uploaded_pieces_[key.first], pieces) != pieces) queue.note_progress(now);
-    }
-    queue.expire(now);
-    reviews_queues_ = reviews_queues_ || queue.waiting() > 0;
-  }
-  if (reviews_queues_) review_timer_->start_after(queue_review_interval);
-}
-
-std::size_t ObjectService::queued_calls(InstanceId object) const {
-  std::size_t count = 0;
-  for (const auto& [key, queue] : queues_) count += key.first == object ? queue.waiting() : 0;
-  return count;
 }
 
 /// A procedure with an id would stop half way at a part whose cluster version is too low. A node

@@ -19,7 +19,7 @@
 #include <memory>
 #include <vector>
 
-#include "apps/service/admission_queue.h"
+#include "apps/service/admission_queues.h"
 #include "apps/service/background_work.h"
 #include "apps/service/call_targets.h"
 #include "apps/service/capabilities.h"
@@ -96,7 +96,7 @@ class ObjectService {
   InstanceId serving(InstanceId instance) const;
 
   /// The calls that wait for admission.
-  std::size_t queued_calls(InstanceId object) const;
+  std::size_t queued_calls(InstanceId object) const { return queues_.waiting(object); }
   ObjectStatus status(InstanceId object) const;
   /// The object after all methods that this node knows to be committed, valid until the node's next
   /// step. Null if the backend shows none, or the object is suspended. It is current only while
@@ -160,7 +160,6 @@ class ObjectService {
   bool has_space(const SharedPending& pending, Duration now);
   void advance(const SharedPending& pending, Duration now, bool has_queued = false);
   bool admit(const SharedPending& pending, Duration now, bool has_queued);
-  void review_queues();
   void hold(const SharedPending& pending);
   void release_held();
   void send(const SharedPending& pending, Duration left);
@@ -181,10 +180,7 @@ class ObjectService {
   std::vector<InstanceId> frozen_;
   std::deque<SharedPending> held_;
   std::unique_ptr<ServiceDriver::Timer> held_timer_;
-  std::map<std::pair<InstanceId, CallClass>, AdmissionQueue> queues_;
-  std::map<InstanceId, std::uint64_t> uploaded_pieces_;  ///< At the last review of the queues.
-  std::unique_ptr<ServiceDriver::Timer> review_timer_;
-  bool reviews_queues_ = false;
+  AdmissionQueues queues_;
   bool running_ = false;
 };
 
