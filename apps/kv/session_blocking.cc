@@ -63,7 +63,7 @@ void Session::join_waiters(BlockingCommand command, bool has_begun) {
   Words words = command.words;
   const bool outlasts_type = has_begun && command.keys().size() == 1;
   const Duration now = host_.steady_time();
-  if (host_.records_waits()) ticket_.emplace(facts_, id_, command, now);
+  if (host_.records_waits()) ticket_.emplace(facts_, id_, command);
   switch (host_.waiters.join(id_, std::move(command), now, ticket_.has_value())) {
     case Waiters::Joined::Attempts:
       return attempt({.words = std::move(words), .outlasts_type = outlasts_type});
@@ -131,14 +131,13 @@ void Session::on_answer(Attempting& asked, const std::optional<ByteView>& value)
     // Only a replica shows whether the earlier clients will leave an element.
     const bool polls = is_behind && (asked.is_retry || host_.replica() == nullptr);
     if (is_behind && !polls) host_.waiters.forget_attempt(id_);
-    const Duration deadline_min = host_.steady_time() + WaitTicket::behind_lease;
-    if (is_behind && host_.waiters.note_behind(id_, deadline_min))
-      ticket_.value().postpone_deadline(deadline_min);
-    // A key of another type ends the attempt before it reaches the later keys.
-    const BlockingCommand& command = host_.waiters.command_of(id_);
-    const bool skipped_keys =
-        has_wrong_type && command.keys().size() > 1 && asked.words == command.words;
-    if (!is_behind && !skipped_keys) host_.waiters.note_empty(id_);
+    if (is_behind) {
+      host_.waiters.note_behind(id_, host_.steady_time() + WaitTicket::behind_lease);
+    } else {
+      // A key of another type ends the attempt, so only the first key is known to have no element.
+      host_.waiters.note_empty(id_,
+                               has_wrong_type ? 1 : host_.waiters.command_of(id_).keys().size());
+    }
     const Duration renewal =
         host_.steady_time() + (polls ? WaitTicket::behind_interval : WaitTicket::renewal_interval);
     host_.waiters.park(id_, ticket_ ? std::optional{renewal} : std::nullopt);
@@ -167,7 +166,7 @@ void Session::on_answer(Attempting& asked, const std::optional<ByteView>& value)
 /// The cluster version may have risen since the command began.
 void Session::ensure_ticket() {
   if (ticket_ || !host_.records_waits()) return;
-  ticket_.emplace(facts_, id_, host_.waiters.command_of(id_), host_.steady_time());
+  ticket_.emplace(facts_, id_, host_.waiters.command_of(id_));
 }
 
 /// Otherwise the object would defer commands for a client that takes nothing.

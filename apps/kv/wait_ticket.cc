@@ -28,11 +28,8 @@ Words WaitTerms::wrap(std::uint64_t life, std::uint64_t client, const Words& wor
   return all;
 }
 
-WaitTicket::WaitTicket(const PortFacts& facts, std::uint64_t client, const BlockingCommand& command,
-                       Duration now)
-    : facts_(facts), client_(client), database_(command.database), consumes_(command.consumes()) {
-  if (command.form.timeout > Duration{}) deadline_ = now + command.form.timeout;
-}
+WaitTicket::WaitTicket(const PortFacts& facts, std::uint64_t client, const BlockingCommand& command)
+    : facts_(facts), client_(client), database_(command.database), consumes_(command.consumes()) {}
 
 Words WaitTicket::wrap(const Words& words, SessionHost& host) {
   const Object* const replica = host.replica();
@@ -51,8 +48,9 @@ Words WaitTicket::wrap(const Words& words, SessionHost& host) {
   if (facts_.mutation == ServiceMutation::PopOutlivesClient) fresh_until_ms = INT64_MAX;
   // A node that learns of no events cannot park its client.
   const Duration longest = is_used_ ? lease_max : Duration{};
+  const std::optional<Duration> deadline = host.waiters.deadline_of(client_);
   const Duration lease =
-      deadline_ ? std::clamp(*deadline_ - host.steady_time(), {}, longest) : longest;
+      deadline ? std::clamp(*deadline - host.steady_time(), {}, longest) : longest;
   const std::int64_t lease_ms = std::chrono::ceil<std::chrono::milliseconds>(lease).count();
   return WaitTerms{lease_ms, revision_, fresh_until_ms}.wrap(facts_.life, client_, words);
 }

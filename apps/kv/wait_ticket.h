@@ -9,7 +9,6 @@
 // had an element is valid for a short time regardless. Each READY doubles that time. Pure.
 #pragma once
 
-#include <optional>
 #include <string>
 
 #include "apps/kv/session_host.h"
@@ -38,12 +37,10 @@ class WaitTicket {
   /// Such a client stays blocked for at least this long, unless it has found its keys empty.
   static constexpr Duration behind_lease = 5 * behind_interval;
 
-  WaitTicket(const PortFacts& facts, std::uint64_t client, const BlockingCommand& command,
-             Duration now);
+  WaitTicket(const PortFacts& facts, std::uint64_t client, const BlockingCommand& command);
 
   /// Whether the last `wrap` asked for a lease, so that the object may have recorded the client.
   bool is_used() const { return is_used_; }
-  void postpone_deadline(Duration deadline) { deadline_ = deadline; }
   /// The words of the next attempt. `words` is the command, perhaps for some of its keys.
   Words wrap(const Words& words, SessionHost& host);
   static bool is_behind(const CommandReply& reply);
@@ -61,7 +58,6 @@ class WaitTicket {
   std::uint64_t client_;
   std::uint32_t database_;
   bool consumes_;
-  std::optional<Duration> deadline_;
   std::int64_t revision_ = 0;
   std::uint32_t late_attempts_ = 0;
   bool is_used_ = false;

@@ -264,19 +264,18 @@ void Waiters::probe(Arrival arrival, Queue& queue, std::vector<Wake>& wakes) {
       {.client = waiter.client, .words = command.words_for(kept), .outlasts_type = outlasts_type});
 }
 
-bool Waiters::note_behind(Client client, Duration deadline_min) {
+void Waiters::note_behind(Client client, Duration deadline_min) {
   Waiter& waiter = waiters_.at(arrivals_.at(client));
-  if (waiter.finding == Finding::Empty) return false;
+  if (waiter.finding == Finding::Empty) return;
   waiter.finding = Finding::Behind;
-  if (waiter.deadline.value_or(Duration::max()) >= deadline_min) return false;
-  waiter.deadline = deadline_min;
-  return true;
+  if (waiter.deadline) waiter.deadline = std::max(*waiter.deadline, deadline_min);
 }
 
-void Waiters::note_empty(Client client) {
+void Waiters::note_empty(Client client, std::size_t keys_count) {
   Waiter& waiter = waiters_.at(arrivals_.at(client));
   // A probe tries only one of the keys.
-  if (waiter.probing == nullptr) waiter.finding = Finding::Empty;
+  if (waiter.probing == nullptr && keys_count == waiter.command.keys().size())
+    waiter.finding = Finding::Empty;
   if (waiter.probing == nullptr || !waiter.command.consumes()) return;
   Queue& queue = *waiter.probing;
   queue.empty_at = std::max(queue.empty_at, waiter.probed_at.at(&queue));

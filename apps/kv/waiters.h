@@ -57,10 +57,13 @@ class Waiters {
   void forget_attempt(Client client) { waiters_.at(arrivals_.at(client)).tried_at = 0; }
   /// To be called before `park` if the attempt found elements that are for earlier clients. Those
   /// clients may have failed, so this one cannot time out before an attempt has found its keys
-  /// empty. Returns whether its deadline has moved to `deadline_min` for that reason.
-  bool note_behind(Client client, Duration deadline_min);
-  /// To be called before `park` if the attempt showed that its keys have no elements.
-  void note_empty(Client client);
+  /// empty. Its deadline moves to `deadline_min` for that reason.
+  void note_behind(Client client, Duration deadline_min);
+  /// To be called before `park` if the attempt showed that this many of its keys have no elements.
+  void note_empty(Client client, std::size_t keys_count);
+  std::optional<Duration> deadline_of(Client client) const {
+    return waiters_.at(arrivals_.at(client)).deadline;
+  }
   /// Has no effect if the client is not here.
   void leave(Client client);
 

@@ -37,7 +37,7 @@ TEST(WaitersTest, WithoutAReplicaClientsProbeASignalledKeyInTurnUntilItIsEmpty) 
     return clients;
   };
   const auto find_nothing = [&](Waiters::Client client) {
-    waiters.note_empty(client);
+    waiters.note_empty(client, 1);
     waiters.park(client);
   };
   EXPECT_EQ(woken(), "");
@@ -51,6 +51,18 @@ TEST(WaitersTest, WithoutAReplicaClientsProbeASignalledKeyInTurnUntilItIsEmpty) 
   EXPECT_EQ(woken(), "3") << "the signal came after its probe began";
   find_nothing(3);
   EXPECT_EQ(woken(), "");
+}
+
+TEST(WaitersTest, AClientBehindOthersKeepsItsDeadlineOnlyIfAllItsKeysWereEmpty) {
+  for (const auto& [empty_keys, deadline] : {std::pair{1U, 5s}, std::pair{2U, 1s}}) {
+    Waiters waiters;
+    BlockingCommand command{{.first_key = 1, .keys_count = 2}, {"BLPOP", "p", "q", "1"}};
+    command.form.timeout = 1s;
+    waiters.join(1, command, {}, true);
+    waiters.note_empty(1, empty_keys);
+    waiters.note_behind(1, 5s);
+    EXPECT_EQ(waiters.deadline_of(1), deadline);
+  }
 }
 
 TEST_F(BlockingTest, EveryBlockingCommandIsWoken) {
