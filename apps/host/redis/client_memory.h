@@ -20,16 +20,17 @@ struct ClientMemory {
 
   std::uint64_t limit = 0;  ///< Of the node.
   std::uint64_t stored = 0;
-  bool has_configured_quota = false;
+  /// The quota is configured, or every member derives it as a seventh of its memory.
+  bool has_cautious_quota = false;
 
   std::uint64_t available() const {
     const std::uint64_t excess = stored - std::min(stored, limit / 7);
     return limit - 3 * std::min(excess, limit / 5);
   }
 
-  /// Whether requests and replies may be as large as in an empty store. A derived quota may be that
-  /// of a smaller member, which has no such room.
-  bool has_spare_room() const { return has_configured_quota && available() == limit; }
+  /// Whether requests and replies may be as large as in an empty store. Another quota may be a
+  /// third of a smaller member, which has no such room.
+  bool has_spare_room() const { return has_cautious_quota && available() == limit; }
 
   /// The largest call that all replicas of an object can hold beside its data.
   std::uint64_t upload_size_max(std::uint64_t quota, std::uint64_t used) const {

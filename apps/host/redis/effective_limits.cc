@@ -4,7 +4,6 @@
 #include <algorithm>
 
 #include "apps/host/redis/client_buffers.h"
-#include "apps/host/redis/client_memory.h"
 #include "apps/service/reply_size.h"
 #include "apps/text/comma_separated.h"
 
@@ -22,9 +21,9 @@ std::uint64_t reply_limit_of_full_store(const ClientMemory& memory) {
 }  // namespace
 
 std::vector<EffectiveLimit> limits_of_full_store(const RespSettings& settings,
-                                                 std::uint64_t node_memory, std::uint64_t quota) {
-  const ClientMemory memory{node_memory, quota, settings.memory_quota > 0};
-  const RequestLimits parsed = request_limits(settings, node_memory);
+                                                 const ClientMemory& memory) {
+  const std::uint64_t quota = memory.stored;
+  const RequestLimits parsed = request_limits(settings, memory.limit);
   const BufferLimits buffers = buffer_limits(settings, memory.available());
   const auto upload = std::min<std::uint64_t>(
       {parsed.request_max, large_method_size_max, memory.upload_size_max(quota, quota)});

@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/host/redis/client_memory.h"
 #include "apps/service/resp_settings.h"
 
 namespace parley::resp {
@@ -16,9 +17,9 @@ struct EffectiveLimit {
   std::uint64_t bytes = 0;
 };
 
-/// For a node that holds one store, at the latest cluster version.
+/// For a node that holds one store at its quota, at the latest cluster version.
 std::vector<EffectiveLimit> limits_of_full_store(const RespSettings& settings,
-                                                 std::uint64_t node_memory, std::uint64_t quota);
+                                                 const ClientMemory& memory);
 
 std::string describe_limits(const std::vector<EffectiveLimit>& limits);
 

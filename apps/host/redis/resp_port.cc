@@ -175,7 +175,6 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
   void configure(const RespSettings& resp, const PortSecrets& secrets) {
     facts_.request_timeout = resp.request_timeout;
     memory_.limit = lowest_memory_limit();
-    memory_.has_configured_quota = resp.memory_quota > 0;
     facts_.limits = request_limits(resp, memory_.limit);
     facts_.clients_max = resp.clients_max;
     facts_.idle_timeout = resp.idle_timeout;
@@ -200,7 +199,10 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
     memory_timer_.start_after(stored_data_interval);
     const std::uint64_t before = memory_.available();
     memory_.stored = 0;
+    memory_.has_cautious_quota = resp_of(parts_.tables.deployment).memory_quota > 0;
     for (const auto& each : parts_.objects.supervisors()) {
+      if (each->route().id == facts_.instance && !each->shares_memory())
+        memory_.has_cautious_quota = true;
       if (const ManagedObject* const state = each->replica())
         memory_.stored += state->memory_used();
     }
@@ -213,8 +215,9 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
     if (!parts_.service.running() || cluster_version() <= cluster_version_waits) return;
     const ObjectStatus object = parts_.objects.status(facts_.instance);
     if (object.memory_quota == 0) return;
-    const std::string text = describe_limits(limits_of_full_store(
-        resp_of(parts_.tables.deployment), memory_.limit, object.memory_quota));
+    const std::string text = describe_limits(
+        limits_of_full_store(resp_of(parts_.tables.deployment),
+                             {memory_.limit, object.memory_quota, memory_.has_cautious_quota}));
     if (std::exchange(logged_limits_, text) != text) log_info(facts_.node, text);
   }
 

@@ -53,6 +53,12 @@ Meter meter_for(const State& state) {
                budget_steps_min + state.unpacked_size()};
 }
 
+std::size_t raised_reply_size(const State& state) {
+  const std::size_t usual = state.limits().reply_size;
+  if (state.cluster_version < version_with_raised_replies) return usual;
+  return std::clamp<std::uint64_t>(state.quota / 2, usual, large_reply_size_max);
+}
+
 // The sizes of the words must not be charged, because a script has other words in the log than at
 // the leader. The limit of a method bounds them.
 CommandReply run_metered(Call& call, const CommandSpec& spec) {

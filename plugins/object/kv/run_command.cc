@@ -521,8 +521,7 @@ CommandReply run_parley_with(Call& call) {
   const bool is_outermost = call.words.size() == call.moment.method.size();
   if (size == raised_reply_request && is_outermost &&
       call.state.cluster_version >= version_with_raised_replies) {
-    call.moment.raised_reply_size = std::clamp<std::uint64_t>(
-        call.state.quota / 2, call.state.limits().reply_size, large_reply_size_max);
+    call.moment.raised_reply_size = raised_reply_size(call.state);
     call.meter.set_reply_room(call.moment.raised_reply_size);
   } else {
     call.moment.has_reply_limit = true;

@@ -173,6 +173,7 @@ TEST_F(BudgetTest, ThePortCanRaiseTheReplyLimitOfAFullStore) {
   EXPECT_MENTIONS(error_of(mget, 6), "REPLYLIMIT");
   set_version(version_with_raised_replies);
   EXPECT_EQ(error_of(mget, 6), "");
+  EXPECT_EQ(eval("return #redis.call('mget', 'k', 'k', 'k', 'k', 'k', 'k')"), integer(6));
   EXPECT_MENTIONS(error_of(mget, 7), "ERR ");
   EXPECT_MENTIONS(error_of({"mget"}, 6), "ERR ");
   EXPECT_MENTIONS(error_of({"parley.with", raised, "0", "parley.with", raised, "0", "get"}, 1),
@@ -187,7 +188,7 @@ TEST(WorkingMemoryTest, TheManualAndTheStoreHaveTheLimitsThatANodePrints) {
                .quota = default_memory_quota({.physical = gib << 30}, {})};
     for (std::uint64_t order = 0; order < full.quota >> 20; ++order) full.tree.put(order, value);
     for (const auto& [name, bytes] :
-         resp::limits_of_full_store({.bulk_bytes_max = 64 << 20}, gib << 30, full.quota)) {
+         resp::limits_of_full_store({.bulk_bytes_max = 64 << 20}, {gib << 30, full.quota})) {
       rows[name] += " | " + std::to_string(bytes >> 20);
       EXPECT_TRUE(name != "reply" || bytes == full.limits().reply_size) << gib;
     }

@@ -2,6 +2,7 @@
 #include "plugins/object/kv/script/effects.h"
 
 #include <vector>
+#include "plugins/object/kv/budget.h"
 
 namespace parley::kv::script {
 namespace {
@@ -18,7 +19,7 @@ void apply_command_change(Call& call, Reader& in, std::vector<std::string_view>&
   }
   Moment moment = moment_within(call);
   // The leader has checked the memory and the work.
-  moment.meter.set_reply_room(call.state.limits().reply_size);
+  moment.meter.set_reply_room(raised_reply_size(call.state));
   run_command(call.state, moment, words, Within::Transaction, database);
   reserve.observe(moment);
 }

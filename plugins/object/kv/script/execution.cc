@@ -280,6 +280,8 @@ CommandReply Execution::run_data_command(const CommandSpec& spec, Words words) {
   moment.memory_ceiling = ceiling_of(state, memory_found_);
   moment.random_reads = random_reads_;
   moment.meter = meter_for(state);
+  moment.raised_reply_size = raised_reply_size(state);
+  moment.meter.set_reply_room(moment.raised_reply_size);
   const std::uint64_t used = state.memory_used();
   CommandReply reply = run_command(state, moment, words, Within::Transaction, database_);
   random_reads_ = moment.random_reads;
