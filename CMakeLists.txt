@@ -80,13 +80,13 @@ add_subdirectory(apps)
 # have to build the whole command to compile them; their tests interpret the sources.
 if(NOT PARLEY_SANITIZE OR PARLEY_SANITIZE_FULL)
   parley_add_program(proved_paxos ${PARLEY_EXAMPLES}/multi_paxos/multi_paxos.mommie)
-  target_compile_definitions(backend_proved_paxos PRIVATE
-    PARLEY_PROGRAM_MATURITY=PARLEY_MATURITY_BETA)
   # GCC 12 wrongly reports an overread in the comparison of two batches.
   target_compile_options(backend_proved_paxos PRIVATE
     $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overread>)
   parley_add_program(pbft ${PARLEY_EXAMPLES}/pbft/pbft.mommie)
   parley_add_program(hotstuff ${PARLEY_EXAMPLES}/hotstuff/hotstuff.mommie)
+  set_property(TARGET backend_proved_paxos backend_pbft backend_hotstuff
+    APPEND PROPERTY COMPILE_DEFINITIONS PARLEY_PROGRAM_MATURITY=PARLEY_MATURITY_BETA)
   parley_add_program(kvlock_kv ${PARLEY_EXAMPLES}/kvlock/kvlock.ado ADO KV)
 endif()
 add_subdirectory(tests/support)
