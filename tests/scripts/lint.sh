@@ -47,12 +47,22 @@ check_exempt_list() {
   return "$status"
 }
 
+# Prints the sources whose definitions or include paths differ from all others in their folder.
+files_with_own_flags() {
+  jq -r --arg root "$PWD/" 'unique_by(.file)
+    | map({file: .file | ltrimstr($root),
+      flags: [.command | scan(" -[DI]\\S+") | select(endswith("_EXPORTS") | not)]})
+    | group_by(.file | sub("/[^/]*$"; ""))[] | group_by(.flags) | select(length > 1)[]
+    | select(length == 1)[].file' build-lint/compile_commands.json
+}
+
 # tidy_units FILE...: prints one line per translation unit, with its main file first.
 # clang-tidy spends most of its time in library headers, so files share the units that they
 # have in the unity build. A file that defines main() or a plugin descriptor is on its own,
-# and so are directories.cc and slow_sync.cc, which have their own compiler flags.
+# and so is one that has its own compiler flags.
 tidy_units() {
-  local file key groups group
+  local file key groups group alone
+  alone=" $(files_with_own_flags | paste -s -d ' ') "
   mapfile -t groups < <(grep -v '^#' core/cmake/unity_groups.txt)
   local -A units=()
   for file in "$@"; do
@@ -63,7 +73,7 @@ tidy_units() {
         break
       fi
     done
-    if [[ $file =~ (plugin|directories|slow_sync)\.cc$ ]] || grep -q '^int main(' "$file"; then
+    if [[ $file == *plugin.cc || $alone == *" $file "* ]] || grep -q '^int main(' "$file"; then
       key=$file
     fi
     if [[ $file == *.cc ]]; then
