@@ -56,8 +56,8 @@ std::string HistoryMonitor::waiting_reason(const InstanceRoute& route) const {
   if (!history.missing_witnesses().empty()) {
     return "this node has no data, and may have voted with a disk that is lost. Only " +
            environment_.names(history.missing_witnesses()) +
-           " can tell, so it waits for an answer. If none can come, see \"When a majority is "
-           "lost\" in docs/operating/recovery.md";
+           " can tell, so it waits for an answer. If none can come, see \"Recover from the loss "
+           "of a majority\" in docs/runbooks/backup-restore.md";
   }
   if (!history.knowing_history().empty()) {
     return fmt::format(

@@ -252,7 +252,7 @@ std::string LostLogs::obstacle(const InstanceRoute& route) const {
       intact_members_needed(route),
       logs_.at(route.id).marker.empty()
           ? "the object begins empty once its other nodes have restarted too"
-          : "see \"When a majority is lost\" in docs/operating/recovery.md");
+          : "see \"Recover from the loss of a majority\" in docs/runbooks/backup-restore.md");
 }
 
 std::vector<InstanceId> LostLogs::objects_to_renew() const {
