@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <fstream>
 #include <nlohmann/json.hpp>
+#include <sstream>
 #include <string>
 
 #include "tests/e2e/tlc.h"
@@ -226,6 +227,28 @@ TEST_F(CheckHierarchyTest, WhatCannotBeExploredIsUndecided) {
   EXPECT_EQ(report(gate, large, "--memory-max 16MiB")["limits_hit"][0], "memory");
   const std::string bound = pair + std::string{"BOUND Highest(Anywhere.Release) < 1;"};
   EXPECT_EQ(report(gate, bound)["cut_by_bound"][0], "opens");
+}
+
+// The overlay, the repair of messages and the carrier's answers would only multiply the states.
+TEST_F(CheckHierarchyTest, OrderedMulticastKeepsABatchThroughALateJoin) {
+  std::istringstream lines{file_text("apps/examples/ordered_multicast/ordered_multicast.pf")};
+  std::string source;
+  for (std::string line; std::getline(lines, line);) {
+    for (const char* word :
+         {"overlay.pf", "HeardOf", "Missing", "Push[x]", "Cached", "WORKLOAD WHEN"}) {
+      if (line.find(word) != std::string::npos && !line.starts_with("    intset")) line.clear();
+    }
+    source.append(line).append("\n");
+  }
+  source = with(with(source, ", Overlay", ""), "../", source_root() + "/apps/examples/");
+  source = with(source, "TEST small", R"(TEST late_join {
+      COMPONENTS = 2; INPUT Receive <= 2; CRASH <= 1; JOIN <= 1; BACKLOG <= 1; SKIP applies;
+      BOUND 2 IN Anywhere.Receive => Anywhere.Order != {} AND CARD(Up) == 1;
+    }
+    TEST small)");
+  EXPECT_EQ(check(source, "--test late_join").status, 0);
+  const Finished run = check(with(source, "Oldest := [mono, ", "Oldest := ["), "--test late_join");
+  EXPECT_NE(run.output.find("violated: one_batch_per_number"), std::string::npos) << run.output;
 }
 
 TEST_F(CheckHierarchyTest, ASourceWithoutATestIsCheckedForErrorsAndSaysSo) {
