@@ -222,11 +222,18 @@ const KnownSchedule known_schedules[] = {
 void expect_no_violation(const KnownSchedule& known, const std::vector<Shape>& all,
                          const ComponentFactory& application) {
   const ShapeFactory topology{all[known.seed % all.size()]};
-  const StormReport report =
-      run_storm(interpret(without_stalling(known.program)), topology, Config{}, known.seed,
-                {.nodes_max = known.nodes_max, .lasts = 10'000, .application = &application});
-  EXPECT_FALSE(report.violation) << known.program << ": " << report.violation->invariant << ": "
-                                 << report.violation->message;
+  const auto run = [&](const SourceText& source, const char* variant) {
+    const StormReport report =
+        run_storm(interpret(source), topology, Config{}, known.seed,
+                  {.nodes_max = known.nodes_max, .lasts = 10'000, .application = &application});
+    EXPECT_FALSE(report.violation)
+        << known.program << variant << ", seed " << known.seed << ": "
+        << report.violation->invariant << ": " << report.violation->message;
+  };
+  const SourceText shipped = program_source(known.program);
+  const SourceText as_found = without_stalling(known.program);
+  run(shipped, "");
+  if (as_found.text != shipped.text) run(as_found, " without stalling");
 }
 
 // As they were found: with certifiers, and on rings without direct rounds.
