@@ -35,4 +35,11 @@ std::string hierarchy_unready_reason(const Machine& machine) {
   return {};
 }
 
+std::uint32_t hierarchy_levels(const Machine& machine) {
+  const auto* component = dynamic_cast<const AgentMachine*>(&machine);
+  if (component == nullptr) return 0;
+  const HierarchyPart& part = component->part();
+  return !part.empty() && part.back()->is_root() ? static_cast<std::uint32_t>(part.size()) : 0;
+}
+
 }  // namespace parley

@@ -17,4 +17,7 @@ namespace parley {
 /// Cheap; call it on the node's thread with Node::machine(instance).
 std::string hierarchy_unready_reason(const Machine& machine);
 
+/// The number of levels of its hierarchy; 0 unless the machine acts for a member of the root.
+std::uint32_t hierarchy_levels(const Machine& machine);
+
 }  // namespace parley

@@ -57,10 +57,10 @@ void Map::make_room() {
   }
 }
 
-std::uint32_t Map::capacity() const {
+std::uint32_t Map::capacity_of(std::size_t fanout, std::uint32_t levels) {
   std::uint64_t places = fanout_max;
-  for (std::uint32_t level = 1; level < levels(); ++level)
-    places = std::min<std::uint64_t>(places * shape_.fanout, position_mask);
+  for (std::uint32_t level = 1; level < std::min(levels, levels_max); ++level)
+    places = std::min<std::uint64_t>(places * fanout, position_mask);
   return static_cast<std::uint32_t>(places);
 }
 

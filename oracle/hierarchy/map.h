@@ -36,6 +36,8 @@ class Map {
   void grow(std::uint32_t components);
   /// How many levels a new map of that shape has. Precondition: is_sound(shape).
   static std::uint32_t levels_for(const HierarchyShape& shape);
+  /// How many components a map can grow to.
+  static std::uint32_t capacity_of(std::size_t fanout, std::uint32_t levels);
 
   const HierarchyShape& shape() const { return shape_; }
   /// Grows with every map, from 1: that of nobody.
@@ -80,7 +82,7 @@ class Map {
   class Changing;
   Map(const HierarchyShape& shape, std::uint32_t levels);
   void make_room();
-  std::uint32_t capacity() const;
+  std::uint32_t capacity() const { return capacity_of(shape_.fanout, levels()); }
   /// The position of the entity on `level` that the member at that position belongs to.
   std::uint32_t group_of(std::uint32_t level, std::uint32_t member) const {
     return level + 1 == levels() ? 0 : member / shape_.fanout;

@@ -19,8 +19,8 @@ auto fields_of(MaybeConst<ObjectFacts> auto& f) {
 }
 auto fields_of(MaybeConst<LocalFacts> auto& l) {
   return std::tie(l.own_settings, l.awaiting_restart, l.followed_file, l.plugins,
-                  l.unapplied_plugins, l.has_outdated_objects, l.suspended, l.program_codes,
-                  l.lost);
+                  l.unapplied_plugins, l.has_outdated_objects, l.suspended, l.program_codes, l.lost,
+                  l.hierarchy_levels);
 }
 auto fields_of(MaybeConst<Standing> auto& s) {
   return std::tie(s.identity, s.histories, s.abstains, s.has_proposal, s.local,

@@ -54,6 +54,8 @@ struct LocalFacts {
   std::vector<InstanceId> suspended{};
   std::map<InstanceId, std::uint64_t> program_codes{};  ///< As in InstanceRoute.
   std::vector<InstanceId> lost{};                       ///< As LostLogs::objects_to_renew.
+  /// Of the hierarchies in whose root it acts for a member.
+  std::map<InstanceId, std::uint32_t> hierarchy_levels{};
 };
 
 /// The part of a report that release 0.3.0 neither sends nor decodes.

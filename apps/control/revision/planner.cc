@@ -5,6 +5,7 @@
 
 #include "apps/control/revision/code_rollout.h"
 #include "apps/control/revision/differences.h"
+#include "apps/control/revision/hierarchy_capacity.h"
 #include "apps/control/revision/renewal.h"
 #include "apps/control/revision/running_change.h"
 #include "apps/service/resp_settings.h"
@@ -115,9 +116,8 @@ class Planner {
       next_.nodes.push_back({wanted.principals[i].name, NodeStage::Joining});
       add_step(StepKind::Adopt, "add node " + wanted.principals[i].name);
     }
-    if (Status known = excuse(next_, request_.without); !known) {
+    if (Status known = excuse(next_, request_.without); !known)
       refusals_.push_back(known.error().message);
-    }
     const PrincipalSet leaving = wanted.removed() & current_.present();
     if (leaving.includes(current_.nodes_in(NodeStage::Joined))) {
       refusals_.emplace_back(
@@ -264,9 +264,8 @@ class Planner {
                          std::vector<std::string>& reasons) const {
     const ObjectEntry& before = was.entry;
     if (is_listed(request_.renews, now.name)) reasons.emplace_back("renewed");
-    if (reasons.empty() && !has_same_wires(before.wires, now.wires)) {
+    if (reasons.empty() && !has_same_wires(before.wires, now.wires))
       reasons.emplace_back("configuration master");
-    }
     const PrincipalSet learners =
         before.membership.learners - now.membership.members - wanted_.deployment.removed();
     if (now.object.name != "oracle" && learners != now.membership.learners) {
@@ -541,8 +540,9 @@ Result<ChangePlan> plan_steps(const Revision& current, Document document, const 
     return Error{ErrorCode::Configuration,
                  "expected at most 3 MiB of old and new deployment files and sources, found more"};
   }
-  if (const Result<Contents> next = compose(plan->next, inputs.read); !next) return next.error();
-  return plan;
+  const Result<Contents> next = compose(plan->next, inputs.read);
+  if (!next) return next.error();
+  return check_hierarchy_capacity(*plan, running->deployment, next->deployment, inputs.survey);
 }
 
 }  // namespace

@@ -59,6 +59,9 @@ LocalFacts RevisionControl::local_facts() {
     if (route.hosts.contains(environment_.self()) &&
         environment_.kernel().suspension(route.id) != nullptr)
       facts.suspended.push_back(route.id);
+    const Machine* const machine = environment_.kernel().machine(route.id);
+    const std::uint32_t levels = machine == nullptr ? 0 : hierarchy_levels(*machine);
+    if (levels > 0) facts.hierarchy_levels[route.id] = levels;
   }
   for (const ProgramEntry& program : environment_.tables().deployment.programs)
     facts.program_codes[program.instance] = environment_.tables().instance(program.instance)->code;

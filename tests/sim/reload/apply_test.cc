@@ -67,6 +67,35 @@ TEST(ApplySimulationTest, AHierarchyGainsAndLosesNodesAndKeepsItsState) {
   EXPECT_GT(evaluations(run_seeds(names, changes::change_plan(), 3), "one_value"), 0U);
 }
 
+TEST(ApplySimulationTest, APlanRefusesNodesForWhichAHierarchyHasNoRoom) {
+  const SimulatedDeployment lab = changing({"hierarchy", "hierarchy_grown"});
+  const changes::ChangeFiles& files = *lab.simulator->options().changes;
+  const auto original = files.read({.content = files.first});
+  ASSERT_TRUE(original.ok());
+  struct Row {
+    std::size_t nodes;  ///< With removed ones. The change adds c5, c6 and c7.
+    std::uint32_t levels;
+    bool is_accepted;
+    bool names_c7;
+  };
+  for (const Row& row : {Row{61, 1, true, false}, Row{62, 1, false, true}, Row{62, 2, true, false},
+                         Row{62, 0, true, true}}) {
+    auto current = revision::first_revision(original->deployment, files.first);
+    current.nodes.resize(row.nodes, {"gone", revision::NodeStage::Removed});
+    current.documents.back().principals = current.principal_names();
+    revision::Survey survey{current.present(), current.present()};
+    for (const PrincipalId node : current.present().members()) {
+      for (const revision::InstanceRecord& each : current.instances)
+        survey.local[node].hierarchy_levels[each.id] = row.levels;
+    }
+    const auto plan = plan_change(current, {files.applied.front()}, survey, files.read);
+    const std::string text =
+        plan.ok() ? testing::PrintToString(plan->warnings) : plan.error().message;
+    EXPECT_EQ(plan.ok(), row.is_accepted) << text;
+    EXPECT_EQ(text.find("no room for c7:") != std::string::npos, row.names_c7) << text;
+  }
+}
+
 TEST(ApplySimulationTest, NodesLeaveAndReturnAndTheRunRepeatsExactly) {
   const Names names{"multi_paxos", "other_members", "chain"};
   EXPECT_EQ(run_seeds(names, changes::change_plan(), 2).digest,
