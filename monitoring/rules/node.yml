@@ -107,19 +107,24 @@ groups:
           ALERTS{job="parley", severity="critical", alertstate="firing", alertname=~"Parley.+", alertname!~"Parley(Unavailable|MemoryQuotaExceeded|MetricsAbsent)"},
           "cause", "$1 fires", "alertname", "(.*)")) unless on (job, deployment, namespace, service) instance:parley_condition:remedy{effect!="warning"}
         labels: { effect: degraded, remedy: "Follow the alert's runbook." }
+      # Each node names itself and the removed nodes in parley_node_removed. Targets are not counted,
+      # because two may lead to one node, or one to another deployment.
       - record: instance:parley_condition:cause
         expr: >-
-          group by (job, deployment, namespace, service) (up{job="parley"} unless (parley_ready == 1 and ignoring (exported_instance) parley_serves)
+          group by (job, deployment, namespace, service) (up{job="parley"} unless (parley_ready == 1 and ignoring (exported_instance) parley_serves
+          and ignoring (deployment_name) parley_deployment_nodes and ignoring (principal) parley_node_removed)
           or max by (job, deployment, namespace, service, exported_instance) (parley_serves) == 0
-          or count without (peer) (parley_peer_reachable) >= on (job, deployment, namespace, service) group_left () count by (job, deployment, namespace, service) (up{job="parley"}))
+          or count by (job, deployment, namespace, service) (group by (job, deployment, namespace, service, principal) (parley_node_removed))
+          < max by (job, deployment, namespace, service) (parley_deployment_nodes)
+          or count by (job, deployment, namespace, service) (group by (job, deployment, namespace, service, deployment_name) (parley_deployment_nodes)) > 1)
           unless on (job, deployment, namespace, service) instance:parley_condition:cause{effect=~"unavailable|unready|degraded"}
-        labels: { effect: unknown, cause: "Some nodes or objects do not report their state", remedy: "Run parley status. Scrape every node, and upgrade those of 0.3.0." }
+        labels: { effect: unknown, cause: "Some nodes or objects do not report their state", remedy: "Run parley status. Scrape exactly the nodes of this deployment, and upgrade those older than 0.4.0." }
       # The causes, with the worst of their effects as the label `state`.
       - record: instance:parley_condition:verdict
         expr: >-
           label_replace(instance:parley_condition:cause and on (job, deployment, namespace, service) instance:parley_condition:cause{effect="unavailable"}, "state", "unavailable", "", "")
           or on (job, deployment, namespace, service) label_replace(instance:parley_condition:cause and on (job, deployment, namespace, service) instance:parley_condition:cause{effect=~"unready|degraded"}, "state", "degraded", "", "")
-          or on (job, deployment, namespace, service) label_replace(instance:parley_condition:cause and on (job, deployment, namespace, service) instance:parley_condition:cause{effect="unknown"}, "state", "unknown", "", "")
+          or on (job, deployment, namespace, service) label_replace(instance:parley_condition:cause and on (job, deployment, namespace, service) instance:parley_condition:cause{effect!="warning"}, "state", "unknown", "", "")
           or on (job, deployment, namespace, service) label_replace(instance:parley_condition:cause or on (job, deployment, namespace, service) min by (job, deployment, namespace, service) (parley_ready) == 1, "state", "healthy", "", "")
       # Rates still include an outage for five minutes, but must not notify once it is over.
       - record: job:parley_outage:ended

@@ -76,6 +76,22 @@ void add_serving_metrics(MetricsText& out, NodeControl& control) {
   }
 }
 
+/// Lets Prometheus check that it scrapes every node, without a series for each pair of nodes.
+void add_node_count_metrics(MetricsText& out, NodeControl& control) {
+  if (!control.is_running()) return;
+  const dashboard::ClusterStatus cluster = control.status().cluster_status(
+      control.status().shown_nodes(), [](PrincipalId) { return dashboard::NodeStatus{}; });
+  out.gauge("parley_deployment_nodes", "Nodes in the deployment.",
+            {{"deployment_name", cluster.deployment}}, static_cast<double>(cluster.nodes_total));
+  std::set<std::string> names(cluster.removed.begin(), cluster.removed.end());
+  names.insert(cluster.observer);
+  for (const std::string& name : names) {
+    out.gauge("parley_node_removed",
+              "1 for each node that was removed from all its objects; otherwise 0 for this node.",
+              {{"principal", name}}, std::ranges::count(cluster.removed, name) > 0 ? 1 : 0);
+  }
+}
+
 void add_history_metrics(MetricsText& out, const Node& kernel) {
   for (const InstanceRoute& route : kernel.tables().instances) {
     if (const std::uint64_t id = history_id_on(kernel, route.id); id != 0) {
@@ -223,6 +239,7 @@ void add_control_metrics(MetricsText& out, NodeControl& control, const Stores& s
   }
   add_health_metrics(out, control.health(), control.environment());
   add_serving_metrics(out, control);
+  add_node_count_metrics(out, control);
   add_recovery_metrics(out, control, stores);
   add_freeze_metrics(out, control);
   add_comparison_metrics(out, control.divergence(), control.environment().service());

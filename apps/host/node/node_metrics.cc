@@ -234,7 +234,11 @@ void add_peer_probes(MetricsText& out, const Tables& tables, const NodeHealth& h
   const std::vector<PrincipalEntry>& nodes = tables.deployment.principals;
   auto times = health.probes().round_trips(health.now());
   std::erase_if(times, [&](const auto& entry) { return entry.first.value >= nodes.size(); });
-  if (times.size() > labelled_peers_max) return;
+  if (times.size() > labelled_peers_max) {
+    // The verdict depends on the peers that do not answer.
+    std::erase_if(times, [](const auto& entry) { return entry.second.has_value(); });
+    while (times.size() > labelled_peers_max) times.erase(times.begin());
+  }
   for (const auto& [peer, time] : times) {
     out.gauge("parley_peer_reachable", "1 while the peer answers this node's pings.",
               {{"peer", nodes[peer.value].name}}, time ? 1 : 0);

@@ -16,6 +16,7 @@ class Case(NamedTuple):
     nodes: list[Node]  # r1, r2 and so on.
     state: str
     causes: list[str]  # CONDITION@NODE
+    unscraped: int = 0  # Further nodes of the deployment.
 
 
 def gauge(name: str, value: int, labels: str = "") -> Node:
@@ -26,10 +27,17 @@ def condition(name: str, effect: str) -> Node:
     return gauge("condition", 1, f'condition="{name}",effect="{effect}",{KV}')
 
 
+def identity(principal: str = "$node", deployment: str = "own") -> Node:
+    return gauge("node_removed", 0, f'principal="{principal}"') + [
+        ("parley_deployment_nodes", f'deployment_name="{deployment}"', "$countx4")]
+
+
 UP = [("up", "", "1x4")]
 DOWN = [("up", "", "0x4")]
-READY = UP + gauge("ready", 1) + gauge("serves", 1, KV)
-IDLE = UP + gauge("ready", 1) + gauge("serves", 0, KV)
+NAMELESS = UP + gauge("ready", 1) + gauge("serves", 1, KV)
+READY = NAMELESS + identity()
+IDLE = UP + gauge("ready", 1) + gauge("serves", 0, KV) + identity()
+REMOVED_R2 = READY + gauge("node_removed", 1, 'principal="r2"')
 UNREADY = UP + gauge("ready", 0) + gauge("serves", 0, KV)
 ALONE = UNREADY + condition("no_quorum", "unready")
 FULL = READY + condition("disk_full", "degraded")
@@ -58,7 +66,15 @@ CASES = {
     "old node": Case([READY, OLD], "unknown", ["@"]),
     "other program": Case([READY, UP], "unknown", ["@"]),
     "host not scraped": Case([IDLE], "unknown", ["@"]),
-    "peer not scraped": Case([READY + gauge("peer_reachable", 1, 'peer="r2"')], "unknown", ["@"]),
+    "peer not scraped": Case([READY], "unknown", ["@"], unscraped=1),
+    "70 of 70 scraped": Case([READY] * 70, "healthy", ["@"]),
+    "69 of 70 scraped": Case([READY] * 69, "unknown", ["@"], unscraped=1),
+    "scraped twice": Case([READY, NAMELESS + identity("r1")], "unknown", ["@"]),
+    "foreign node": Case([READY, NAMELESS + identity(deployment="other")], "unknown", ["@"]),
+    "metrics dropped": Case([NAMELESS], "unknown", ["@"]),
+    "removed node stopped": Case([REMOVED_R2], "healthy", ["@"], unscraped=1),
+    "removed node scraped instead": Case([REMOVED_R2, IDLE], "unknown", ["@"], unscraped=1),
+    "new effect": Case([READY + condition("new", "new")], "unknown", ["new@r1"]),
 }
 
 
@@ -71,8 +87,9 @@ def expectation(name: str, case: Case) -> dict[str, object]:
 
 
 def main() -> int:
-    series = [{"series": f'{metric}{{job="parley",deployment="{name}",instance="r{i}",{labels}}}',
-               "values": values}
+    series = [{"series": f'{metric}{{job="parley",deployment="{name}",instance="r{i}",{labels}}}'
+               .replace("$node", f"r{i}"),
+               "values": values.replace("$count", str(len(case.nodes) + case.unscraped))}
               for name, case in CASES.items() for i, node in enumerate(case.nodes, 1)
               for metric, labels, values in node]
     test = {"interval": "1m", "input_series": series,
