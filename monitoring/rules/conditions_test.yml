@@ -27,7 +27,7 @@ tests:
       - { series: 'parley_condition{job="parley", instance="r7", condition="member_missing", effect="degraded", exported_instance="kv"}', values: 1x20 }
       - { series: 'parley_has_leader{job="parley", instance="r1", exported_instance="kv"}', values: 0x20 }
     promql_expr_test:
-      - expr: count without (job, alertstate, severity) (ALERTS{alertstate="firing", alertname!="ParleyMetricsAbsent"})
+      - expr: count without (job, alertstate, severity) (ALERTS{alertstate="firing", alertname!~"Parley(MetricsAbsent|Inhibitor)"})
         eval_time: 20m
         exp_samples:
           - { labels: '{alertname="ParleyNoLeader", instance="r1", exported_instance="kv"}', value: 1 }

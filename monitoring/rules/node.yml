@@ -126,11 +126,18 @@ groups:
           or on (job, deployment, namespace, service) label_replace(instance:parley_condition:cause and on (job, deployment, namespace, service) instance:parley_condition:cause{effect=~"unready|degraded"}, "state", "degraded", "", "")
           or on (job, deployment, namespace, service) label_replace(instance:parley_condition:cause and on (job, deployment, namespace, service) instance:parley_condition:cause{effect!="warning"}, "state", "unknown", "", "")
           or on (job, deployment, namespace, service) label_replace(instance:parley_condition:cause or on (job, deployment, namespace, service) min by (job, deployment, namespace, service) (parley_ready) == 1, "state", "healthy", "", "")
-      # Rates still include an outage for five minutes, but must not notify once it is over.
-      - record: job:parley_outage:ended
+      # The objects and programs of each node. They are remembered while it is down or unready.
+      - record: instance:parley_hosted:last
         expr: >-
-          group by (job, deployment, namespace, service) (last_over_time(ALERTS{alertname="ParleyUnavailable", alertstate="firing"}[6m]))
-          unless on (job, deployment, namespace, service) instance:parley_condition:remedy{condition="not_served"}
+          group by (job, deployment, namespace, service, instance, exported_instance) (
+          parley_has_quorum or parley_serves == 1 or parley_condition{effect="unready", exported_instance!=""}
+          or instance:parley_hosted:last and on (job, deployment, namespace, service, instance) (up unless parley_ready == 1))
+      # Rates still include an outage for five minutes, but must not notify once it is over.
+      - record: instance:parley_outage:ended
+        expr: >-
+          group by (job, deployment, namespace, service, instance) ((instance:parley_hosted:last or up{job="parley"})
+          and on (job, deployment, namespace, service, exported_instance) last_over_time(ALERTS{alertname="ParleyUnavailable", alertstate="firing"}[6m])
+          unless on (job, deployment, namespace, service, exported_instance) instance:parley_condition:remedy{condition="not_served"})
 
   # An alert on parley_condition also reads older metrics after `or`, because nodes of 0.3.0 export
   # no conditions. Both sides must have the same labels, or the alert fires twice.
@@ -458,7 +465,7 @@ groups:
         expr: >-
           (rate(parley_requests_expired_total[5m]) > 0
           or sum without (exported_instance) (rate(parley_engine_timed_out_total[5m])) > 0)
-          unless on (job, deployment, namespace, service) job:parley_outage:ended
+          unless on (job, deployment, namespace, service, instance) instance:parley_outage:ended
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -504,7 +511,7 @@ groups:
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleystepsslow"
 
       - alert: ParleyLinkDrops
-        expr: instance:parley_link_drops:rate > 0 unless on (job, deployment, namespace, service) job:parley_outage:ended
+        expr: instance:parley_link_drops:rate > 0 unless on (job, deployment, namespace, service, instance) instance:parley_outage:ended
         for: 5m
         labels: { severity: warning }
         annotations:
@@ -649,3 +656,64 @@ groups:
           summary: "Prometheus receives no metrics from {{ or $labels.instance $labels.deployment $labels.service `any node` }}"
           description: "No other alert can fire without metrics. Check the scrape targets."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleymetricsabsent"
+
+      # The remaining rules tell inhibition.yml which nodes and objects belong to an incident. They
+      # come last in this group, so that they start and end together with the alerts that they read.
+      - record: instance:parley_node:failed
+        expr: >-
+          group by (job, deployment, namespace, service, instance)
+          (up{job="parley"} == 0 or parley_condition{effect="unready", exported_instance=""})
+      - record: instance:parley_replica:failed
+        expr: >-
+          group by (job, deployment, namespace, service, instance, exported_instance) (
+          parley_condition{effect="unready", exported_instance!=""} or parley_has_quorum == 0
+          or instance:parley_hosted:last and on (job, deployment, namespace, service, instance) instance:parley_node:failed)
+      # The hosts that had failed when an outage began. A later failure is a new incident.
+      - record: instance:parley_outage:cause
+        expr: >-
+          (instance:parley_hosted:last and on (job, deployment, namespace, service, exported_instance) ALERTS{alertname="ParleyUnavailable", alertstate="pending"}
+          or instance:parley_outage:cause and on (job, deployment, namespace, service, exported_instance) ALERTS{alertname="ParleyUnavailable"})
+          and on (job, deployment, namespace, service, instance) instance:parley_node:failed
+      # The replicas for which a more specific alert than ParleyNodeNotReady fires.
+      - record: instance:parley_replica:explained
+        expr: >-
+          group by (job, deployment, namespace, service, instance, exported_instance) (
+          instance:parley_hosted:last and on (job, deployment, namespace, service, exported_instance) ALERTS{alertname="ParleyUnavailable", alertstate="firing"}
+          or ALERTS{alertname=~"Parley(HistoryConflict|ComponentStandsStill)"}
+          or label_replace(ALERTS{alertname="ParleyReplicasDiffer"}, "exported_instance", "$1", "object", "(.*)"))
+      # Other alerts explain all of this node's faults.
+      - record: instance:parley_incident:scope
+        expr: >-
+          group by (job, deployment, namespace, service, instance) (instance:parley_outage:cause and instance:parley_replica:explained
+          or parley_condition{condition="history_conflict", exported_instance=""} and on (job, deployment, namespace, service, instance) ALERTS{alertname="ParleyHistoryConflict"}
+          or instance:parley_replica:explained unless on (job, deployment, namespace, service, instance)
+          (instance:parley_node:failed or instance:parley_replica:failed{exported_instance!~".*#.*"} unless instance:parley_replica:explained))
+        labels: { scope: node }
+      # This replica has failed, and an alert about its node fires.
+      - record: instance:parley_incident:scope
+        expr: >-
+          instance:parley_replica:failed
+          and on (job, deployment, namespace, service, instance) ALERTS{alertname=~"Parley(NodeDown|NodeNotReady)", alertstate="firing"}
+        labels: { scope: replica }
+      # This node hosts an object that has such a replica, or is unavailable.
+      - record: instance:parley_incident:scope
+        expr: >-
+          instance:parley_hosted:last and on (job, deployment, namespace, service, exported_instance)
+          (instance:parley_incident:scope{scope="replica"} or ALERTS{alertname="ParleyUnavailable", alertstate="firing"})
+        labels: { scope: object }
+      # ParleyMemoryQuotaExceeded is about this object.
+      - record: instance:parley_incident:scope
+        expr: >-
+          group by (job, deployment, namespace, service, exported_instance) (last_over_time(parley_condition{condition="quota_full"}[10m])
+          and on (job, deployment, namespace, service, instance) ALERTS{alertname="ParleyMemoryQuotaExceeded"})
+        labels: { scope: quota }
+
+      # Alertmanager compares only labels of the same name, hence the copies `object` and `peer`.
+      - alert: ParleyInhibitor
+        expr: >-
+          label_replace(label_replace(instance:parley_incident:scope, "object", "$1", "exported_instance", "(.*)"), "peer", "$1", "instance", "(.*)")
+        labels: { severity: none }
+        annotations:
+          summary: "this alert only inhibits the consequences of other alerts"
+          description: "If it notifies you, copy the rules of inhibition.yml into Alertmanager's configuration."
+          runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleyinhibitor"

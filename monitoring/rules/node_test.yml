@@ -449,7 +449,7 @@ tests:
       - { series: 'parley_replica_diverged{job="parley", instance="r3", object="kv"}', values: "0x5 1x5" }
     promql_expr_test:
       - { expr: ALERTS, eval_time: 4m, exp_samples: [] }
-      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing", severity!="none"})
         eval_time: 8m
         exp_samples:
           - { labels: '{alertname="ParleyReplicasDiffer", severity="critical"}', value: 1 }
@@ -480,7 +480,7 @@ tests:
       - { series: 'parley_properties_state_lost_total{job="parley", instance="c1", exported_instance="p"}', values: "0x5 1x5" }
     promql_expr_test:
       - { expr: ALERTS, eval_time: 4m, exp_samples: [] }
-      - expr: count by (alertname, severity) (ALERTS{alertstate="firing"})
+      - expr: count by (alertname, severity) (ALERTS{alertstate="firing", severity!="none"})
         eval_time: 8m
         exp_samples:
           - { labels: '{alertname="ParleyHistoryConflict", severity="critical"}', value: 1 }

@@ -54,8 +54,8 @@ class AlertsTest : public testing::Test {
     std::string names;
     for (const std::string& alert : alerts) names += alert + "|";
     out << "  promql_expr_test:\n  - eval_time: " << scrapes_ - 1 << "m\n"
-        << "    expr: group by (alertname) (ALERTS{alertstate=\"firing\", alertname=~\""
-        << (others_may ? names : ".+") << "\"})\n    exp_samples:\n";
+        << "    expr: group by (alertname) (ALERTS{alertstate=\"firing\", severity!=\"none\", "
+        << "alertname=~\"" << (others_may ? names : ".+") << "\"})\n    exp_samples:\n";
     for (const std::string& alert : alerts) {
       out << "    - { labels: '{alertname=\"" << alert << "\"}', value: 1 }\n";
     }

@@ -86,18 +86,22 @@ def expectation(name: str, case: Case) -> dict[str, object]:
                             for cause in case.causes]}
 
 
+def run_promtool(series: list[dict[str, str]], expectations: list[dict[str, object]]) -> int:
+    test = {"interval": "1m", "input_series": series, "promql_expr_test": expectations}
+    order = [f"parley_node_{group}" for group in ("records", "conditions", "alerts")]
+    with tempfile.NamedTemporaryFile("w") as file:
+        json.dump({"rule_files": [str(RULES)], "group_eval_order": order, "tests": [test]}, file)
+        file.flush()
+        return subprocess.call(["promtool", "test", "rules", file.name])
+
+
 def main() -> int:
     series = [{"series": f'{metric}{{job="parley",deployment="{name}",instance="r{i}",{labels}}}'
                .replace("$node", f"r{i}"),
                "values": values.replace("$count", str(len(case.nodes) + case.unscraped))}
               for name, case in CASES.items() for i, node in enumerate(case.nodes, 1)
               for metric, labels, values in node]
-    test = {"interval": "1m", "input_series": series,
-            "promql_expr_test": [expectation(name, case) for name, case in CASES.items()]}
-    with tempfile.NamedTemporaryFile("w") as file:
-        json.dump({"rule_files": [str(RULES)], "tests": [test]}, file)
-        file.flush()
-        return subprocess.call(["promtool", "test", "rules", file.name])
+    return run_promtool(series, [expectation(name, case) for name, case in CASES.items()])
 
 
 if __name__ == "__main__":

@@ -50,8 +50,8 @@ async function showHealth(deployment, scraped, selector) {
   const rows = verdict.map(({ metric }) => metric);
   show('health', verdictBanner(rows, rules, scraped.has(deployment)));
   // A deployment without targets is not in the menu, so its alerts are always shown.
-  const isShown = (/** @type {Alert} */ { labels }) => deploymentOf(labels) === deployment ||
-    !scraped.has(deploymentOf(labels));
+  const isShown = (/** @type {Alert} */ { labels }) => labels['severity'] !== 'none' &&
+    (deploymentOf(labels) === deployment || !scraped.has(deploymentOf(labels)));
   showAlerts(rules.map(({ name, alerts = [] }) => ({ name, alerts: alerts.filter(isShown) })));
 }
 
