@@ -72,6 +72,7 @@ void AgreedClock::receive(PrincipalId peer, const ClockReport& report, Duration 
 
 ClockReport AgreedClock::report_for(PrincipalId peer, const ClockReading& now) const {
   ClockReport report{incarnation_, now, source_, time_at(now.monotonic)};
+  if (is_gateway_ && !offset_max_) report.time = {};
   if (const auto found = peers_.find(peer); found != peers_.end()) {
     const Peer& known = found->second;
     report.echo_incarnation = known.report.incarnation;
@@ -185,17 +186,30 @@ void AgreedClock::update(const ClockReading& now, const PrincipalSet& members, D
 
 void AgreedClock::update_gateway(const ClockReading& now, const PrincipalSet& replicas,
                                  const PrincipalSet& heard) {
-  const std::size_t needed =
-      std::max(majority(replicas.size()), 2 * faulty_max(replicas.size()) + 1);
-  adopt_median(wall_offsets(now, replicas), needed);
+  is_gateway_ = true;
+  const std::size_t faulty = faulty_max(replicas.size());
+  const std::size_t needed = std::max(majority(replicas.size()), 2 * faulty + 1);
+  const std::vector<Duration> walls = wall_offsets(now, replicas);
+  adopt_median(walls, needed);
+  if (walls.size() >= needed) offset_max_ = walls[walls.size() - 1 - faulty];
   if (!majority_heard_at_ && (heard & replicas).size() >= needed)
     majority_heard_at_ = now.monotonic;
   if (source_ == TimeSource::Unknown && majority_heard_at_ &&
       now.monotonic - *majority_heard_at_ >= start_wait)
     source_ = TimeSource::Provisional;
-  if (source_ <= TimeSource::Provisional || mutation_ == ClockMutation::FallsBackToOwnClock)
-    offset_ = wall_offset_of(now);
+  if (source_ <= TimeSource::Provisional)
+    offset_ = std::min(wall_offset_of(now), offset_max_.value_or(Duration::max()));
+  if (mutation_ == ClockMutation::FallsBackToOwnClock) offset_ = wall_offset_of(now);
   skew_ = wall_offset_of(now) - offset_;
+}
+
+Duration AgreedClock::latest_time_at(Duration monotonic, const PrincipalSet& gateways) const {
+  Duration offset = offset_;
+  for (const auto& [id, peer] : peers_) {
+    if (gateways.contains(id))
+      offset = std::max(offset, peer.report.time - peer.report.reading.monotonic + peer.lead_min);
+  }
+  return monotonic + offset;
 }
 
 }  // namespace parley

@@ -40,7 +40,7 @@ struct ClockReport {
   std::uint64_t incarnation = 0;  ///< The sender's; random, not 0.
   ClockReading reading{};
   TimeSource source = TimeSource::Unknown;
-  Duration time{};  ///< The sender's time at that reading.
+  Duration time{};  ///< The sender's time at that reading; 0 if a gateway has not checked it.
   /// The receiver's incarnation as the sender knows it, 0 if it does not; and a lower bound of the
   /// receiver's monotonic clock minus the sender's.
   std::uint64_t echo_incarnation = 0;
@@ -78,8 +78,9 @@ class AgreedClock {
   /// Chooses the offset. `logged`: the time in this node's replica, 0 if there is none.
   void update(const ClockReading& now, const PrincipalSet& members, Duration logged);
   /// The same for the gateway of Byzantine replicas, which believes only 2f + 1 of them together.
-  /// Until they first agree, its own wall clock gives a provisional time. `heard`: the replicas
-  /// that run, also with a release that reports no clock.
+  /// Until they first agree, its own wall clock gives a provisional time, up to the time that
+  /// f + 1 replicas have reached. `heard`: the replicas that run, also with a release that reports
+  /// no clock.
   void update_gateway(const ClockReading& now, const PrincipalSet& replicas,
                       const PrincipalSet& heard);
   ClockReport report_for(PrincipalId peer, const ClockReading& now) const;
@@ -89,6 +90,9 @@ class AgreedClock {
   TimeSource source() const { return source_; }
   /// Meaningless while the source is Unknown.
   Duration time_at(Duration monotonic) const { return monotonic + offset_; }
+  /// For a Byzantine replica: the latest of its own time and those of these gateways. They have
+  /// checked theirs against the replicas, so a slow wall clock here need not delay their calls.
+  Duration latest_time_at(Duration monotonic, const PrincipalSet& gateways) const;
   /// This node's wall clock minus its time, at the last update; 0 while the source is Unknown.
   Duration skew() const { return skew_; }
   bool own_clock_agrees() const {
@@ -124,6 +128,8 @@ class AgreedClock {
   Duration offset_{};
   Duration skew_{};
   std::optional<Duration> majority_heard_at_;
+  bool is_gateway_ = false;
+  std::optional<Duration> offset_max_;  ///< That f + 1 replicas had reached when last measured.
 };
 
 }  // namespace parley

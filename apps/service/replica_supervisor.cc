@@ -196,7 +196,10 @@ void ReplicaSupervisor::supervise_byzantine(const ClockReading& now, const Membe
   if (now.monotonic >= next_clock_at_) {
     next_clock_at_ = now.monotonic + host_clock_interval;
     const bool is_mutant = parts_.options.mutation == ServiceMutation::TrustsOneReplica;
-    Bytes value = encode_host_clock(current_stamp(), parts_.options.probes_replicas);
+    const ObjectEntry* const object = parts_.tables.deployment.object(route_.id);
+    const Duration time =
+        clock_->latest_time_at(now.monotonic, object == nullptr ? PrincipalSet{} : object->clients);
+    Bytes value = encode_host_clock(whole_milliseconds(time), parts_.options.probes_replicas);
     value.push_back(static_cast<std::uint8_t>(is_mutant ? GatewayRules::TrustsOneReplica
                                                         : GatewayRules::FollowsProgress));
     tell_engine(port_host_clock, value);

@@ -295,8 +295,7 @@ std::string NodeHealth::missing_evidence(const InstanceHealth::View& view) const
   if (view.is_byzantine) {
     return view.membership->members.contains(self_)
                ? "this replica has executed no recent call of a client"
-               : "too few replicas have answered this node's recent calls; they answer none "
-                 "if their wall clocks disagree and are too far behind its time";
+               : "too few replicas have answered this node's recent calls";
   }
   if (!view.replica) return "a majority is needed";
   if (view.replica->leads) return "too few confirm this node's writes";

@@ -253,12 +253,16 @@ TEST(ByzantineStoreTest, NeitherAPrimaryNorAGatewayWithAClockInTheFutureExpiresK
   cluster.start("g1", "kv.toml", in_the_future);
   EXPECT_EQ(cluster.answer("GET key"), "kept\n");
 
-  // Too few replicas agree on the time now, so the gateway has only its own.
+  // Too few replicas agree on the time now, but only one has reached that of the gateway.
   for (const char* node : {"r4", "g1"}) cluster.kill_hard(node);
   cluster.start("g1", "kv.toml", in_the_future);
-  ASSERT_TRUE(eventually([&] { return cluster.metric("g1", "parley_byzantine_abandoned_total"); }));
-  EXPECT_FALSE(cluster.is_ready_now("g1"));
-  cluster.start("r4");
+  EXPECT_EQ(cluster.answer("GET key"), "kept\n");
+
+  // Every quorum now has a replica whose clock is behind.
+  cluster.kill_hard("r3");
+  cluster.start("r3", "kv.toml", faketime_environment({"FAKETIME=-1d"}));
+  cluster.start("r4", "kv.toml", faketime_environment({"FAKETIME=-2d"}));
+  ASSERT_TRUE(cluster.is_ready("r4"));
   EXPECT_EQ(cluster.answer("GET key"), "kept\n");
 }
 
