@@ -64,7 +64,9 @@ FinalReads read_everything(const std::vector<std::string>& addresses, std::int64
   for (const std::string& key : ledger.keys()) {
     if (is_queue(key)) continue;
     RespReply reply;
-    if (!read_key(key, addresses, process, turn, client, file, ledger, reply)) {
+    // The run has failed once a key is unread, and each further one would take as long.
+    if (!reads.unread.empty() ||
+        !read_key(key, addresses, process, turn, client, file, ledger, reply)) {
       reads.unread.push_back(key);
       continue;
     }
@@ -86,7 +88,7 @@ std::vector<std::string> drain_queues(const std::vector<std::string>& addresses,
     const Clock::time_point end = Clock::now() + 4 * read_patience;
     RespReply reply;
     while (reply.kind != RespReply::Kind::Nil) {
-      if (Clock::now() < end &&
+      if (unread.empty() && Clock::now() < end &&
           read_key(key, addresses, process, turn, client, file, ledger, reply))
         continue;
       unread.push_back(key);
