@@ -9,6 +9,10 @@ void StoppedPeers::note_skipped(const PrincipalSet& peers, Duration now) {
   peers.for_each([&](PrincipalId peer) { skipped_at_[peer] = now; });
 }
 
+void StoppedPeers::keep_only(const PrincipalSet& peers) {
+  std::erase_if(skipped_at_, [&](const auto& each) { return !peers.contains(each.first); });
+}
+
 std::optional<Words> StoppedPeers::fence_for(PrincipalId peer, Duration now) const {
   const auto found = skipped_at_.find(peer);
   if (found == skipped_at_.end()) return std::nullopt;

@@ -14,6 +14,7 @@ namespace parley::resp {
 class StoppedPeers {
  public:
   void note_skipped(const PrincipalSet& peers, Duration now);
+  void keep_only(const PrincipalSet& peers);
   bool empty() const { return skipped_at_.empty(); }
   /// The question that fences the peer, if it needs one. It may be repeated.
   std::optional<Words> fence_for(PrincipalId peer, Duration now) const;

@@ -6,6 +6,9 @@
 #include "apps/host/os/entropy.h"
 #include "apps/kv/client_control.h"
 #include "apps/service/object_service.h"
+#include "core/api/configuration.h"
+#include "core/api/valkey_compatibility.h"
+#include "core/kernel/wires.h"
 
 namespace parley::resp {
 namespace {
@@ -44,29 +47,40 @@ PrincipalSet PeerQueries::reachable() const {
   return linked;
 }
 
-/// Programs of release 0.3.0 expect success while a node is down. A node that refuses connections
-/// from all others cannot serve the store, unless such nodes are a majority of its members.
-PrincipalSet PeerQueries::skip_stopped() {
-  if (!facts_.has_object()) return {};
-  const SharedMembership membership = parts_.objects.driver().membership(facts_.instance);
-  if (membership == nullptr) return {};
+/// Whether these nodes could serve the instance, with the help of members that are never asked.
+bool PeerQueries::may_serve_apart(const PrincipalSet& nodes, InstanceId instance) const {
+  const SharedMembership membership = parts_.objects.driver().membership(instance);
+  const ObjectEntry* const object = parts_.tables.deployment.object(instance);
+  if (membership == nullptr || object == nullptr) return true;
   const PrincipalSet& members = membership->members;
-  // A member without a Redis port is not asked whom it reaches.
-  if (!peers().includes(members - PrincipalSet{parts_.self})) return {};
+  const Wire* const master = wire_from(port_configuration, object->wires);
+  return !peers().includes(members - PrincipalSet{parts_.self}) ||
+         2 * (nodes & members).size() >= members.size() ||
+         (master != nullptr && may_serve_apart(nodes, master->to));
+}
+
+/// Programs of release 0.3.0 expect success while a node is down. The caller's node may fail before
+/// the skipped one returns, so every node that is asked fences it.
+PrincipalSet PeerQueries::skip_stopped() {
   PrincipalSet stopped;
   peers().for_each([&](PrincipalId peer) {
     if (!parts_.links.hears(peer) && parts_.links.statistics().peers[peer.value].is_stopped)
       stopped.insert(peer);
   });
-  if (2 * (stopped & members).size() > members.size()) return {};
+  if (!facts_.has_object() || may_serve_apart(stopped, facts_.instance)) return {};
   if (rounds_.empty() && stopped_.empty()) timer_.start_after(peer_deadline_interval);
-  stopped_.note_skipped(stopped, SteadyClock::now().time_since_epoch());
+  if (!facts_.like_valkey) stopped_.note_skipped(stopped, SteadyClock::now().time_since_epoch());
   return stopped;
 }
 
 void PeerQueries::fence_returned() {
   const SteadyClock::time_point now = SteadyClock::now();
-  reachable().for_each([&](PrincipalId peer) {
+  stopped_.keep_only(peers());
+  PrincipalSet idle = reachable();
+  for (const auto& [number, round] : rounds_) {
+    if (round.fenced_at) idle -= round.awaited;
+  }
+  idle.for_each([&](PrincipalId peer) {
     const std::optional<Words> fence = stopped_.fence_for(peer, now.time_since_epoch());
     if (!fence) return;
     begin({.question = encode_words(unstamped, *fence),
@@ -184,8 +198,12 @@ bool PeerQueries::on_frame(PrincipalId from, ByteView frame) {
 
 void PeerQueries::finish(std::uint64_t round) {
   Round ended = std::move(rounds_.extract(round).mapped());
-  if (!ended.unconfirmed.empty() && !facts_.like_valkey)
-    ended.unconfirmed -= ended.stopped & skip_stopped();
+  if (!ended.unconfirmed.empty() && !facts_.like_valkey) {
+    // Until no node runs release 0.3.0, the commands promise only what they did there.
+    const bool is_upgrading = facts_.has_object() && parts_.objects.cluster_version(
+                                                         facts_.instance) < valkey::cluster_version;
+    ended.unconfirmed -= is_upgrading ? peers() : ended.stopped & skip_stopped();
+  }
   ended.unconfirmed.for_each([&](PrincipalId peer) {
     ended.answers.push_back(unconfirmed_by(parts_.tables.deployment.principals[peer.value].name));
   });
