@@ -60,7 +60,7 @@ class MixedCluster(Servers):
     def deployment(self, host: int) -> str:
         text = f"""schema = 1
 deployment = {{ name = "kv", data_dir = "data" }}
-resp = {{ object = "kv", clients_max = {self.clients_max(host)} }}
+resp = {{ object = "kv", serve = ["ado"], clients_max = {self.clients_max(host)} }}
 authentication = [{{ from = "*", mechanisms = ["hmac_sha256"] }}]
 [principals]
 """
@@ -76,7 +76,9 @@ authentication = [{{ from = "*", mechanisms = ["hmac_sha256"] }}]
         if self.has_oracle:
             text += "[[object]]\nname = 'oracle'\ntype = 'oracle'\n"
             text += f"backend = 'multi_paxos'\n{self.placement(MEMBERS)}"
-        return text
+        # A compiled plugin, whose version differs between the releases.
+        text += "[[object]]\nname = 'ado'\ntype = 'kvlock_kv'\n"
+        return text + f"backend = 'multi_paxos'\n{self.placement(MEMBERS)}"
 
     def placement(self, members: list[int]) -> str:
         standbys = [f"r{index}" for index in range(len(self.ports)) if index not in members]
@@ -123,6 +125,10 @@ authentication = [{{ from = "*", mechanisms = ["hmac_sha256"] }}]
             if found != str(self.clients_max(index)):
                 raise RuntimeError(f"r{index} has clients_max = {found}, unlike its own file")
 
+    def check_compiled_object(self, index: int) -> None:
+        port = self.ports[index]
+        wait_until("the ADO has its value", lambda: ask(port, "PARLEY.CALL ado get k") == "v")
+
     def check_client_control(self, index: int) -> None:
         for command in ("KILL TYPE pubsub", "KILL ID 999999999", "PAUSE 0", "UNPAUSE"):
             reply = str(ask(self.ports[index], f"CLIENT {command}"))
@@ -167,6 +173,7 @@ class Upgrade:
         self.old = old
         self.new = new
         self.writes_per_step = 100
+        wait_until("ado serves", lambda: ask(cluster.ports[0], "PARLEY.CALL ado set k v") == "OK")
         self.writers = [Writer(cluster.ports[index]) for index in MEMBERS]
 
     def replace(self, *steps: tuple[int, Path]) -> None:
@@ -175,6 +182,7 @@ class Upgrade:
             for writer in self.writers:
                 writer.await_progress(self.writes_per_step)
             self.cluster.check_settings()
+            self.cluster.check_compiled_object(index)
             if build == self.new:
                 self.cluster.check_client_control(index)
 
