@@ -22,12 +22,14 @@ constexpr std::uint64_t fault_memory_ticks = 600;
 
 constinit thread_local CallMonitor* monitor_of_thread = nullptr;
 
-/// Parley's own backends, and those that it compiles, have the version of the release.
+/// Parley's own backends, and those that it compiles, have the version of the release or the
+/// digest of their source.
 bool has_user_backend(const Tables& tables, const ObjectEntry& object) {
   const Plugin& backend = *tables.plugins_of(object).find(PARLEY_KIND_BACKEND, object.backend.name);
   const char* const version = backend.descriptor->version;
   return !backend.file.empty() &&
-         (version == nullptr || std::string_view{version} != PARLEY_VERSION);
+         (version == nullptr || (std::string_view{version} != PARLEY_VERSION &&
+                                 !std::string_view{version}.starts_with("source-")));
 }
 
 const char* activity_of(PluginEvent call) {
