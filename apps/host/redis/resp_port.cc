@@ -201,7 +201,9 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
     memory_.stored = 0;
     memory_.has_cautious_quota = resp_of(parts_.tables.deployment).memory_quota > 0;
     for (const auto& each : parts_.objects.supervisors()) {
-      if (each->route().id == facts_.instance && !each->shares_memory())
+      // A trace lowers the quota that this node derives, but not those of the others.
+      if (each->route().id == facts_.instance && !each->shares_memory() &&
+          parts_.tables.deployment.trace.file.empty())
         memory_.has_cautious_quota = true;
       if (const ManagedObject* const state = each->replica())
         memory_.stored += state->memory_used();
