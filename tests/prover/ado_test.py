@@ -67,9 +67,11 @@ class AdoTest(unittest.TestCase):
           ADO A { shared Set<Nat> s := {1}; INVARIANT I == FORALL i IN s : i > 0;
             method f() { s := {i + 2000000000 : i IN s}; } }
           ADO B { shared Nat n := 0; method f() { } }
+          ADO G[T] { shared Set<T> s := {}; method f() { } INVARIANT J == s == {}; }
           TEST t OF B { a: f(); }""")
         report = prove(file)[1][-1]
         self.assertIn("B", report["not_covered"])
+        self.assertIn("G", report["not_covered"])
         self.assertIn("example.ado:3", " ".join(report["assumptions"]))
 
     def test_refusals_name_the_line(self) -> None:

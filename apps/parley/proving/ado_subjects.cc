@@ -5,6 +5,7 @@
 #include <iterator>
 #include <set>
 
+#include "apps/lang/ado/front/tree.h"
 #include "apps/text/suggestion.h"
 
 namespace parley {
@@ -16,13 +17,29 @@ bool expects_violation(const ado::Module& module, std::size_t dapp, const std::s
   });
 }
 
+/// The generic ADOs whose invariants the module lacks, because the source has no instance of them.
+std::vector<std::string> unused_generics(const ado::CompiledSource& source) {
+  Diagnostics none;
+  const ado::front::SourceTree tree = ado::front::parse_source(source.tokens, none);
+  std::vector<std::string> names;
+  for (const ado::front::ObjectSource& declared : tree.objects) {
+    const auto is_instance = [&](const ado::ObjectType& type) {
+      return type.name.substr(0, type.name.find('[')) == declared.name.text;
+    };
+    if (!declared.invariants.empty() && std::ranges::none_of(source.module.objects, is_instance))
+      names.push_back(declared.name.text);
+  }
+  return names;
+}
+
 }  // namespace
 
-AdoSubjects select_subjects(const ado::Module& module, ado::Lemmas lemmas,
+AdoSubjects select_subjects(const ado::CompiledSource& source, ado::Lemmas lemmas,
                             const std::vector<std::string>& names) {
+  const ado::Module& module = source.module;
   AdoSubjects result;
   std::vector<std::string> known;
-  std::vector<std::string> left_out;
+  std::vector<std::string> left_out = unused_generics(source);
   std::set<std::string> unused{names.begin(), names.end()};
   for (std::size_t i = 0; i < module.dapps.size(); ++i) {
     ado::DApp dapp = module.dapps[i];
@@ -55,7 +72,8 @@ AdoSubjects select_subjects(const ado::Module& module, ado::Lemmas lemmas,
   if (!unused.empty() && !known.empty()) {
     result.error = "--invariant: expected " + listed(known) + ", found '" + *unused.begin() + "'";
   } else if (result.subjects.empty()) {
-    result.error = "expected an INVARIANT or a LEMMA to prove";
+    result.error =
+        "expected an INVARIANT or a LEMMA to prove; a generic ADO also needs an instance";
   } else {
     std::ranges::move(left_out, std::back_inserter(result.subjects.back().model.uncovered));
   }

@@ -20,7 +20,7 @@ struct AdoSubjects {
 
 /// A name is that of an ADO or a DApp, of an invariant, or both with a dot between them. No names
 /// select everything. An invariant that a TEST expects to be violated is selected only by its name.
-AdoSubjects select_subjects(const ado::Module& module, ado::Lemmas lemmas,
+AdoSubjects select_subjects(const ado::CompiledSource& source, ado::Lemmas lemmas,
                             const std::vector<std::string>& names);
 
 }  // namespace parley

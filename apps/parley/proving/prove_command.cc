@@ -156,8 +156,7 @@ int prove_ado(const SourceText& source, const ProveRequest& request) {
     say_what_is_wrong(diagnostics.sorted(), split_files(source), request.json);
     return exit_code::bad_source;
   }
-  const AdoSubjects selected =
-      select_subjects(compiled.module, std::move(lemmas), request.invariants);
+  const AdoSubjects selected = select_subjects(compiled, std::move(lemmas), request.invariants);
   if (!selected.error.empty())
     return fail(exit_code::usage, request.file + ": " + selected.error, request.json);
   return prove_subjects(selected.subjects, true, source, request);
