@@ -32,7 +32,7 @@ constexpr std::pair<std::string_view, std::string_view> tla_operators[] = {
      "SetAtMost(a, b) ==\n"
      "  LET first == Least((a \\ b) \\cup (b \\ a))\n"
      "      IsLess(one) == first - 1 \\in one \\/ \\A n \\in one : n < first\n"
-     "  IN  a = b \\/ IF first \\in b THEN IsLess(a) ELSE ~IsLess(b)"},
+     "  IN  IF a = b THEN TRUE ELSE IF first \\in b THEN IsLess(a) ELSE ~IsLess(b)"},
     {"Rank",
      "\\* Addresses are ordered as the hierarchy lists them, from left to right.\n"
      "RECURSIVE Listed(_)\n"
