@@ -53,7 +53,15 @@ void ObjectRole::add_to_batch(RequestId request, Branches::Pushed& pushed, Effec
     if (leader_->reads.is_idle()) expect_batch(effects);
     if (leader_->reads.admit({request, pushed.methods.back()})) return;
   }
-  if (!leader_->has_queued()) expect_batch(effects);
+  if (!leader_->has_queued()) {
+    // On a fast network, fewer and larger slots save more syncs than the wait costs. A decision
+    // ends the wait. Reads use the same timer, and must not be delayed.
+    constexpr Duration decision_wait_max = 4ms;
+    const bool waits =
+        !leader_->proposed.empty() && leader_->reads.is_idle() && are_members_current();
+    const Duration wait = waits ? decision_wait_max : Duration{};
+    effects.push_back(SetTimer{timer_batch, wait, wait});
+  }
   if (!pushed.only_reads && !is_legacy_ && !make_room_for(pushed.methods)) {
     effects.push_back(Note{&runner_notes::queue_full, {leader_->full.size()}});
     return effects.push_back(answer_to(request, {.kind = OutcomeKind::Stale}));
