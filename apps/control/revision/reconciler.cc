@@ -2,6 +2,7 @@
 #include "apps/control/revision/reconciler.h"
 
 #include "apps/control/revision/renewal.h"
+#include "apps/control/revision/running_change.h"
 #include "apps/service/coverage_mark.h"
 #include "apps/service/object_service.h"
 #include "core/base/digest.h"
@@ -399,7 +400,7 @@ void Reconciler::begin_submission(const Revision& next, const PrincipalSet& chec
                "command at one of " +
                    names_of(trusted)};
   } else if (submission_) {
-    refusal = {ErrorCode::Unavailable, "this node is proposing another change; repeat the command"};
+    refusal = {ErrorCode::Unavailable, is_proposing_message};
   } else if (next.version != (stored_ == nullptr ? 0 : stored_->version) + 1) {
     refusal = lost_to_another_version();
   } else if (!may_begin_ballot()) {

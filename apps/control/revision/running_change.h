@@ -8,6 +8,10 @@
 
 namespace parley::revision {
 
+/// The refusal of a node that has not considered the request at all.
+inline constexpr const char* is_proposing_message =
+    "this node is proposing another change; repeat the command";
+
 /// Adds the nodes of `--without`.
 Status excuse(Revision& revision, const std::vector<std::string>& names);
 

@@ -5,6 +5,7 @@
 
 #include <thread>
 
+#include "apps/control/revision/running_change.h"
 #include "apps/host/admin/admin_socket.h"
 #include "apps/host/deployment/read_deployment.h"
 #include "apps/host/http/http_client.h"
@@ -65,17 +66,29 @@ Result<ChangeView> ChangeClient::request(std::string_view action, std::string_vi
                      std::to_string(body.size()) + " bytes"};
   }
   const std::string path = "/revision/" + std::string{action};
-  for (int attempts_left = 2;; --attempts_left) {
+  const auto post = [&](const std::string& to) {
+    return ask_for_change(sockets_.front(), {.method = "POST", .path = to, .body = body}, 60s);
+  };
+  const auto patient_until = std::chrono::steady_clock::now() + 20s;
+  for (int attempts_left = 2;;) {
     Result<ChangeView> before = current();
     if (!before) return before;
-    Result<ChangeView> answer =
-        ask_for_change(sockets_.front(), {.method = "POST", .path = path, .body = body}, 60s);
-    if (answer || answer.error().code != ErrorCode::Unavailable || attempts_left == 0)
-      return answer;
+    Result<ChangeView> answer = post(path);
+    if (answer || answer.error().code != ErrorCode::Unavailable) return answer;
+    // A node also proposes changes by itself, such as a renewal after a loss.
+    if (answer.error().message == revision::is_proposing_message &&
+        std::chrono::steady_clock::now() < patient_until) {
+      std::this_thread::sleep_for(200ms);
+      continue;
+    }
     // The request may have lost to a routine decision, such as one on the voters.
     const Result<ChangeView> after = current();
-    if (!after || after->number != before->number || after->version == before->version)
-      return answer;
+    if (attempts_left-- == 0 || !after || after->version == before->version) return answer;
+    if (after->number == before->number) continue;
+    // Or it has lost to the same change, which it can then follow.
+    if (!action.starts_with("apply")) return answer;
+    const Result<ChangeView> plan = post("/revision/plan");
+    if (!plan || plan->is_new) return answer;
   }
 }
 
