@@ -89,8 +89,8 @@ CommandReply control_reply(const Words& words, const CommandReply& own,
   }
   const bool is_complete = count > 0 && (kills_by_address(words) || controlled_client(words));
   if (!unconfirmed.empty() && !is_complete) {
-    return failure("ERR the command ran on this node, but was not confirmed by " + unconfirmed +
-                   "; repeat it there");
+    return failure("ERR the command ran where it could, but was not confirmed by " + unconfirmed +
+                   "; if that node runs, repeat it there");
   }
   if (kills_by_address(words)) return count == 0 ? failure("ERR No such client") : ok_reply();
   return lower_case(words[1]).ends_with("pause") ? ok_reply() : number_reply(count);

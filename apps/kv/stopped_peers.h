@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The peers that a CLIENT KILL or PAUSE has skipped because they seemed to be stopped. A firewall
+// The peers that a CLIENT KILL has skipped because they seemed to be stopped. A firewall
 // can make a running node look like that. Such a peer is therefore fenced when it returns: it
 // closes the connections that it had then, as a restart would have. Pure: time is an argument.
 #pragma once

@@ -14,6 +14,8 @@ from pathlib import Path
 from partitions import PartitionableParley
 from servers import HOST, Parley, Reply, Servers, as_map, ask, read_reply, running, wait_until
 
+KILL_NOBODY = "CLIENT KILL NAME nobody"
+
 
 class Client:
     def __init__(self, port: int, command: str) -> None:
@@ -242,7 +244,7 @@ def a_node_that_only_seemed_stopped_closes_its_connections(build: Path) -> None:
             expect("by r2;" in str(ask(caller, "CLIENT KILL NAME older")), True)
             with cluster.links[1, 2].rejecting(), cluster.links[2, 1].rejecting():
                 wait_until("r2 is skipped", lambda: ask(caller, "CLIENT KILL NAME older") == "0")
-                expect("not confirmed" in str(ask(hidden, "CLIENT UNPAUSE")), True)
+                expect("not confirmed" in str(ask(hidden, KILL_NOBODY)), True)
                 expect(older.read(), "OK")
                 older.send("ECHO open")
                 expect(older.read(), "open")
@@ -262,16 +264,17 @@ def the_compatibility_changes_node_by_node(build: Path) -> None:
         expect(ask(newer, "XGROUP CREATE s g $ MKSTREAM"), "OK")
         write(newer)
         with servers.killed(0):
-            expect("not confirmed by r0;" in str(ask(newer, "CLIENT UNPAUSE")), True)
+            expect("not confirmed by r0;" in str(ask(newer, KILL_NOBODY)), True)
             text = servers.deployment.read_text()
             servers.deployment.write_text(text.replace("valkey-9", "redis-7"))
         write(older)
         with servers.killed(2):
-            wait_until("r2 counts as stopped", lambda: ask(older, "CLIENT UNPAUSE") == "OK")
+            wait_until("r2 counts as stopped", lambda: ask(older, KILL_NOBODY) == "0")
+            expect("by r2;" in str(ask(older, "CLIENT PAUSE 0")), True)
             # A node whose host still accepts connections may have clients.
             address = tomllib.loads(text)["principals"]["r2"]["address"]
             with socket.create_server((HOST, int(address.rpartition(":")[2]))):
-                wait_until("r2 is named", lambda: "by r2;" in str(ask(older, "CLIENT UNPAUSE")))
+                wait_until("r2 is named", lambda: "by r2;" in str(ask(older, KILL_NOBODY)))
         for port, name in ((older, "parley"), (newer, "redis")):
             expect(as_map(ask(port, "HELLO"))["server"], name)
             expect(ask(port, "LRANGE numbers 0 -1"), ["0.1", "0.10000000000000001"])

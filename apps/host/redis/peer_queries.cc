@@ -4,7 +4,9 @@
 #include "apps/control/health/heartbeat.h"
 #include "apps/host/links/links.h"
 #include "apps/host/os/entropy.h"
+#include "apps/host/os/log.h"
 #include "apps/kv/client_control.h"
+#include "apps/kv/command_words.h"
 #include "apps/service/object_service.h"
 #include "core/api/configuration.h"
 #include "core/api/valkey_compatibility.h"
@@ -59,9 +61,11 @@ bool PeerQueries::may_serve_apart(const PrincipalSet& nodes, InstanceId instance
          (master != nullptr && may_serve_apart(nodes, master->to));
 }
 
-/// Programs of release 0.3.0 expect success while a node is down. The caller's node may fail before
-/// the skipped one returns, so every node that is asked fences it.
-PrincipalSet PeerQueries::skip_stopped() {
+/// Programs of release 0.3.0 expect a count from KILL and UNBLOCK while a node is down, and it is
+/// true without that node. The OK of a pause would not be, because the node may return at any time.
+PrincipalSet PeerQueries::skip_stopped(const Words& command) {
+  const bool kills = equal_words(command[1], "KILL");
+  if (!kills && !equal_words(command[1], "UNBLOCK")) return {};
   PrincipalSet stopped;
   peers().for_each([&](PrincipalId peer) {
     if (!parts_.links.hears(peer) && parts_.links.statistics().peers[peer.value].is_stopped)
@@ -69,7 +73,9 @@ PrincipalSet PeerQueries::skip_stopped() {
   });
   if (!facts_.has_object() || may_serve_apart(stopped, facts_.instance)) return {};
   if (rounds_.empty() && stopped_.empty()) timer_.start_after(peer_deadline_interval);
-  if (!facts_.like_valkey) stopped_.note_skipped(stopped, SteadyClock::now().time_since_epoch());
+  // Every node that is asked does this, because the caller's may fail before the peer returns.
+  if (kills && !facts_.like_valkey)
+    stopped_.note_skipped(stopped, SteadyClock::now().time_since_epoch());
   return stopped;
 }
 
@@ -83,7 +89,7 @@ void PeerQueries::fence_returned() {
   idle.for_each([&](PrincipalId peer) {
     const std::optional<Words> fence = stopped_.fence_for(peer, now.time_since_epoch());
     if (!fence) return;
-    begin({.question = encode_words(unstamped, *fence),
+    begin({.question = *fence,
            .links_deadline = now,
            .deadline = now + facts_.request_timeout,
            .done = [](const auto& /*answers*/) {},
@@ -99,7 +105,7 @@ void PeerQueries::ask(const Words& question, Duration timeout, Ask::Done done) {
   const bool controls = controls_clients(question);
   if (rounds_.empty() && stopped_.empty()) timer_.start_after(peer_deadline_interval);
   const SteadyClock::time_point now = SteadyClock::now();
-  begin({.question = encode_words(unstamped, question),
+  begin({.question = question,
          .links_deadline = controls ? now + peer_link_wait_max : now,
          .deadline = now + timeout,
          .done = std::move(done),
@@ -117,8 +123,9 @@ void PeerQueries::begin(Round round) {
 
 void PeerQueries::ask_linked(std::uint64_t number, Round& round) const {
   const PrincipalSet linked = round.unasked & reachable();
-  linked.for_each(
-      [&](PrincipalId peer) { send(peer, number, peer_question, round.question, round.controls); });
+  linked.for_each([&](PrincipalId peer) {
+    send(peer, number, peer_question, encode_words(unstamped, round.question), round.controls);
+  });
   round.unasked = round.unasked - linked;
   round.awaited |= linked;
   parts_.links.flush();
@@ -141,9 +148,10 @@ void PeerQueries::send(PrincipalId to, std::uint64_t round, std::uint8_t kind, B
 void PeerQueries::run_controls() {
   for (const auto& [from, round, words] : std::exchange(controls_, {})) {
     CommandReply::Array answer{answerer_(words)};
-    if (!is_fence(words))
-      skip_stopped().for_each(
-          [&](PrincipalId peer) { answer.push_back(number_reply(peer.value)); });
+    if (is_fence(words) && number_in(answer[0]) > 0)
+      log_warning(facts_.node, "closed the client connections from before a missed CLIENT KILL");
+    skip_stopped(words).for_each(
+        [&](PrincipalId peer) { answer.push_back(number_reply(peer.value)); });
     if (reachable().contains(from))
       send(from, round, peer_answer, encode_command_reply({std::move(answer)}), true);
   }
@@ -202,7 +210,7 @@ void PeerQueries::finish(std::uint64_t round) {
     // Until no node runs release 0.3.0, the commands promise only what they did there.
     const bool is_upgrading = facts_.has_object() && parts_.objects.cluster_version(
                                                          facts_.instance) < valkey::cluster_version;
-    ended.unconfirmed -= is_upgrading ? peers() : ended.stopped & skip_stopped();
+    ended.unconfirmed -= is_upgrading ? peers() : ended.stopped & skip_stopped(ended.question);
   }
   ended.unconfirmed.for_each([&](PrincipalId peer) {
     ended.answers.push_back(unconfirmed_by(parts_.tables.deployment.principals[peer.value].name));

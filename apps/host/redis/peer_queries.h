@@ -35,7 +35,7 @@ class PeerQueries {
 
  private:
   struct Round {
-    Bytes question;
+    Words question;
     SteadyClock::time_point links_deadline;
     SteadyClock::time_point deadline;
     Ask::Done done;
@@ -62,7 +62,7 @@ class PeerQueries {
   PrincipalSet reachable() const;
   bool may_serve_apart(const PrincipalSet& nodes, InstanceId instance) const;
   /// Returns the peers that need not confirm a command, and remembers to fence them.
-  PrincipalSet skip_stopped();
+  PrincipalSet skip_stopped(const Words& command);
   void fence_returned();
   void begin(Round round);
   void ask_linked(std::uint64_t number, Round& round) const;
