@@ -61,7 +61,12 @@ std::uint64_t VersionCensus::reached_version() const {
   for (const auto& [replica, known] : reports_) versions.push_back(known.release.current);
   std::ranges::sort(versions, std::greater{});
   const std::size_t faulty = faulty_max(replicas_.size());
-  return versions.size() > faulty ? versions[faulty] : 0;
+  // Only equal reports count. A faulty replica could otherwise choose a version between those of
+  // two correct ones, although the cluster has skipped it.
+  for (std::size_t i = 0; i + faulty < versions.size(); ++i) {
+    if (versions[i] == versions[i + faulty]) return versions[i];
+  }
+  return 0;
 }
 
 PrincipalSet VersionCensus::excused(std::uint32_t version, Duration now) {
