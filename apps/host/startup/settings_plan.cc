@@ -153,7 +153,7 @@ void SettingsPlan::warn_of_scopes(std::vector<std::string>& warnings) const {
       warnings.push_back(key + " takes effect at each node's restart");
     } else if (key == "deployment.allow_founding") {
       warnings.push_back("a node that has lost its disk reads " + key +
-                         " from its own file, so copy this file to every host");
+                         " from its own file, so set it in every host's file");
     }
   }
 }

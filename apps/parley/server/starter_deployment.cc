@@ -20,7 +20,7 @@ constexpr const char* starter_group = "replicas";
 
 constexpr const char* starter_text =
     R"(# A replicated key-value store for Redis clients.
-# Every node uses this same file. Relative paths start at the folder of this file.
+# Every node uses this file, with its own directories. Relative paths start at the file's folder.
 # Check a change with `parley config check`, and list all settings with `parley config show`.
 schema = 1
 
