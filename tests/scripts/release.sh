@@ -35,7 +35,11 @@ check_upgrades() {
   stage python3 -B tests/compatibility/upgrade.py "$release_build" build --case never_applied
   build_release 0.3.0
   stage python3 -B tests/compatibility/upgrade.py "$release_build" build
-  # The scripts of 0.3.0 run unchanged against this source.
+  # The scripts of 0.3.0 run against this source. Two of their steps expect failures that Parley now
+  # prevents (docs/upgrading.md): an upgrade that is abandoned, and the exit of an emptied node.
+  sed -i -e 's/"abandoned", hosts.apply(1, status=1)/"trial", hosts.apply(1, status=78)/' \
+    -e '/pop(2).wait(60), 74/,/hosts.start(2)/c\        hosts.apply(0, "--renew", "kv")' \
+    "$scripts/tests/compatibility/changes.py"
   stage "$scripts/tests/e2e/run_documents.sh" "$scripts" "$PWD/build" \
     docs/runbooks/{backup-restore,grow-cluster,replace-node,rotate-keys,upgrade}.md \
     docs/operating/{apply,install,links,reload}.md
