@@ -158,7 +158,6 @@ TEST(VersionCensusTest, TheVersionWaitsForRunningNodesAndForAQuorum) {
 }
 
 TEST(VersionCensusTest, AFaultyReplicaCannotNameAVersionThatWasSkipped) {
-  const PrincipalSet replicas{PrincipalId{0}, PrincipalId{1}, PrincipalId{2}, PrincipalId{3}};
   VersionCensus census{PrincipalId{4}, replicas, PrincipalSet{PrincipalId{4}}};
   PrincipalId node{0};
   for (const std::uint64_t version : {6U, 4U, 2U, 2U}) {
