@@ -38,7 +38,7 @@ check_files() {
   promtool test rules "$monitoring"/rules/*_test.yml
   python3 "$source_dir/tests/e2e/monitor/conditions.py"
   python3 "$source_dir/tests/e2e/monitor/verdicts.py"
-  python3 -B "$source_dir/tests/e2e/monitor/notifications.py"
+  python3 -B "$source_dir/tests/e2e/monitor/inhibition.py"
   # Users copy only the job. At Prometheus's default interval, alerts precede their inhibitors.
   grep -qE '^    scrape_interval: ([1-9]|1[0-5])s' "$monitoring/prometheus.yml" ||
     fail "expected the job in prometheus.yml to set a scrape_interval of at most 15s"
