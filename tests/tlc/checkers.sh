@@ -62,13 +62,16 @@ digest_of() {
   } | sha256sum | cut -c 1-32
 }
 
-# by_check FILE TEST REDUCTION [OPTION...]: REDUCTION is `none` or `symmetry`.
+# by_check FILE TEST REDUCTION [OPTION...]: REDUCTION is `none` or `symmetry`. The export lacks
+# ENDS, so a test that expects only its violation is compared by its other properties and states.
 by_check() {
   local options=(--no-reduction --json --test "$2" "${@:4}")
   [[ $3 == symmetry ]] || options+=(--no-symmetry)
   "$parley" check "${options[@]}" "$1" >"$work/check.json" 2>"$work/check.log" || true
   jq -r -s '.[0][0] // {verdict: "failed"} |
-    if .verdict == "holds" then "holds \(.states) \(.initial_states + .steps)"
+    if .verdict == "holds" or
+      (.verdict == "expected" and [.properties[]? | select(.verdict != "holds").name] == ["ENDS"])
+    then "holds \(.states) \(.initial_states + .steps)"
     elif .limits_hit == ["range size"] then "undefined - -"
     elif .verdict == "violated" and (.violation.message // "" | test("is undefined"))
     then "undefined - -"
