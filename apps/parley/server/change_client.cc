@@ -70,25 +70,26 @@ Result<ChangeView> ChangeClient::request(std::string_view action, std::string_vi
     return ask_for_change(sockets_.front(), {.method = "POST", .path = to, .body = body}, 60s);
   };
   const auto patient_until = std::chrono::steady_clock::now() + 20s;
+  Result<ChangeView> before = current();
+  if (!before) return before;
   for (int attempts_left = 2;;) {
-    Result<ChangeView> before = current();
-    if (!before) return before;
     Result<ChangeView> answer = post(path);
     if (answer || answer.error().code != ErrorCode::Unavailable) return answer;
     // A node also proposes changes by itself, such as a renewal after a loss.
-    if (answer.error().message == revision::is_proposing_message &&
-        std::chrono::steady_clock::now() < patient_until) {
-      std::this_thread::sleep_for(200ms);
-      continue;
-    }
-    // The request may have lost to a routine decision, such as one on the voters.
+    const bool waits = answer.error().message == revision::is_proposing_message &&
+                       std::chrono::steady_clock::now() < patient_until;
+    if (waits) std::this_thread::sleep_for(100ms);
+    // Otherwise the request may have lost to a routine decision, such as one on the voters.
     const Result<ChangeView> after = current();
-    if (attempts_left-- == 0 || !after || after->version == before->version) return answer;
-    if (after->number == before->number) continue;
-    // Or it has lost to the same change, which it can then follow.
-    if (!action.starts_with("apply")) return answer;
-    const Result<ChangeView> plan = post("/revision/plan");
-    if (!plan || plan->is_new) return answer;
+    if (!after || (!waits && (attempts_left-- == 0 || after->version == before->version)))
+      return answer;
+    // A later revision may be another operator's. The request goes on only if it asks for the same.
+    if (after->number != before->number) {
+      if (!action.starts_with("apply")) return answer;
+      const Result<ChangeView> plan = post("/revision/plan");
+      if (!plan || plan->is_new) return answer;
+    }
+    before = after;
   }
 }
 
