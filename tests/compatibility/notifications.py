@@ -4,9 +4,11 @@
 
 import argparse
 import base64
+import contextlib
 import http.client
 import json
 import socket
+import subprocess
 import sys
 import tomllib
 from pathlib import Path
@@ -233,6 +235,13 @@ def a_node_without_a_quorum_releases_its_clients(servers: Servers) -> None:
     expect("not confirmed" in str(ask(port, "CLIENT UNPAUSE")), True)
 
 
+def a_node_that_knows_no_cluster_version_confirms_no_pause(build: Path) -> None:
+    with contextlib.closing(Parley(build)) as cluster:
+        cluster.processes[0] = subprocess.Popen(cluster.command(0))
+        wait_until("r0 listens", lambda: ask(cluster.ports[0], "ECHO up") == "up")
+        expect("by r1, r2;" in str(ask(cluster.ports[0], "CLIENT PAUSE 0")), True)
+
+
 def a_node_that_only_seemed_stopped_closes_its_connections(build: Path) -> None:
     cluster = PartitionableParley(build)
     with running(cluster):
@@ -299,6 +308,7 @@ def main() -> int:
     parser.add_argument("--build", type=Path, default=Path("build"), help="has bin/ and plugins/")
     build = parser.parse_args().build
     the_compatibility_changes_node_by_node(build)
+    a_node_that_knows_no_cluster_version_confirms_no_pause(build)
     a_node_that_only_seemed_stopped_closes_its_connections(build)
     with running(Parley(build)) as servers:
         for check in CHECKS:

@@ -11,6 +11,7 @@
 #include "core/api/configuration.h"
 #include "core/api/valkey_compatibility.h"
 #include "core/kernel/wires.h"
+#include "core/objects/engine.h"
 
 namespace parley::resp {
 namespace {
@@ -37,6 +38,13 @@ PrincipalSet PeerQueries::peers() const {
     if (i != parts_.self.value && !principals[i].resp.empty()) found.insert(PrincipalId{i});
   }
   return found;
+}
+
+bool PeerQueries::is_known_below(std::uint32_t version) const {
+  if (!facts_.has_object()) return true;
+  if (parts_.objects.cluster_version(facts_.instance) >= version) return false;
+  const ReplicaSupervisor* const supervisor = parts_.objects.supervisor_of(facts_.instance);
+  return supervisor == nullptr || supervisor->engine().has_announced();
 }
 
 PrincipalSet PeerQueries::reachable() const {
@@ -208,8 +216,7 @@ void PeerQueries::finish(std::uint64_t round) {
   Round ended = std::move(rounds_.extract(round).mapped());
   if (!ended.unconfirmed.empty() && !facts_.like_valkey) {
     // Until no node runs release 0.3.0, the commands promise only what they did there.
-    const bool is_upgrading = facts_.has_object() && parts_.objects.cluster_version(
-                                                         facts_.instance) < valkey::cluster_version;
+    const bool is_upgrading = is_known_below(valkey::cluster_version);
     ended.unconfirmed -= is_upgrading ? peers() : ended.stopped & skip_stopped(ended.question);
   }
   ended.unconfirmed.for_each([&](PrincipalId peer) {

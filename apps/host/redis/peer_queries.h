@@ -28,6 +28,8 @@ class PeerQueries {
 
   /// The other nodes that have a Redis port.
   PrincipalSet peers() const;
+  /// Whether the cluster version is lower. A node that the log has not answered may only be behind.
+  bool is_known_below(std::uint32_t version) const;
   /// `done` gets an array of the answers that come in time.
   void ask(const Words& question, Duration timeout, Ask::Done done);
   /// Returns false if the frame is no such message.

@@ -291,7 +291,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
 
   /// Nodes of earlier releases would not answer.
   bool has_peers() override {
-    return cluster_version() >= cluster_version_waits && !peers_.peers().empty();
+    return !peers_.is_known_below(cluster_version_waits) && !peers_.peers().empty();
   }
   void ask_peers(const Words& question, Duration timeout, const Ask::Done& done) override {
     peers_.ask(question, timeout, done);
