@@ -39,7 +39,7 @@ class VersionCensus {
   /// Takes the latest report of a node, which may be the same as before. Accepts any bytes.
   void receive(PrincipalId node, ByteView report, Duration now);
 
-  /// The highest cluster version that f + 1 replicas have reached.
+  /// The highest cluster version that f + 1 replicas report alike, or 0.
   std::uint64_t reached_version() const;
   /// The nodes whose announcement this version need not wait for: none, or else all replicas and
   /// the gateways that are not running.

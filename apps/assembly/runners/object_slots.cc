@@ -55,7 +55,7 @@ void ObjectRole::add_to_batch(RequestId request, Branches::Pushed& pushed, Effec
   }
   if (!leader_->has_queued()) {
     // On a fast network, fewer and larger slots save more syncs than the wait costs. A decision
-    // ends the wait. Reads use the same timer, and must not be delayed.
+    // ends the wait. Reads without a slot use the same timer, and must not be delayed.
     constexpr Duration decision_wait_max = 4ms;
     const bool waits =
         !leader_->proposed.empty() && leader_->reads.is_idle() && are_members_current();
