@@ -176,6 +176,11 @@ void register_machines(std::vector<Ratio>& ratios) {
       std::printf("  skipped     %s: needs a configuration master; see bench kv\n", name.c_str());
       continue;
     }
+    if (!static_cast<const BackendFactory*>(backend->factory.get())->source().empty()) {
+      std::printf("  skipped     %s: needs the runtime of programs; see bench backends\n",
+                  name.c_str());
+      continue;
+    }
     benchmark::RegisterBenchmark((name + "/step").c_str(), machine_step, backend, object);
     const bool one_log =
         (promises & PARLEY_GUARANTEE_LOG) != 0 && (promises & PARLEY_GUARANTEE_PARTITIONS) == 0;
