@@ -130,9 +130,13 @@ authentication = [{{ from = "*", mechanisms = ["hmac_sha256"] }}]
         wait_until("the ADO has its value", lambda: ask(port, "PARLEY.CALL ado get k") == "v")
 
     def check_client_control(self, index: int) -> None:
+        """Once all members are upgraded, a pause names the stopped nodes, and no others."""
+        is_upgraded = all(self.builds[member] == self.builds[index] for member in MEMBERS)
+        stopped = ", ".join(f"r{i}" for i in range(len(self.ports)) if i not in self.processes)
         for command in ("KILL TYPE pubsub", "KILL ID 999999999", "PAUSE 0", "UNPAUSE"):
             reply = str(ask(self.ports[index], f"CLIENT {command}"))
-            if reply not in ("0", "OK"):
+            names_stopped = is_upgraded and "PAUSE" in command and f"by {stopped};" in reply
+            if reply not in ("0", "OK") and not names_stopped:
                 raise RuntimeError(f"r{index} answered CLIENT {command} with {reply}")
 
 
