@@ -7,11 +7,10 @@
 #include "apps/host/os/log.h"
 #include "apps/kv/client_control.h"
 #include "apps/kv/command_words.h"
-#include "apps/service/object_service.h"
+#include "apps/service/known_version.h"
 #include "core/api/configuration.h"
 #include "core/api/valkey_compatibility.h"
 #include "core/kernel/wires.h"
-#include "core/objects/engine.h"
 
 namespace parley::resp {
 namespace {
@@ -41,10 +40,7 @@ PrincipalSet PeerQueries::peers() const {
 }
 
 bool PeerQueries::is_known_below(std::uint32_t version) const {
-  if (!facts_.has_object()) return true;
-  if (parts_.objects.cluster_version(facts_.instance) >= version) return false;
-  const ReplicaSupervisor* const supervisor = parts_.objects.supervisor_of(facts_.instance);
-  return supervisor == nullptr || supervisor->engine().has_announced();
+  return !facts_.has_object() || is_version_known_below(parts_.objects, facts_.instance, version);
 }
 
 PrincipalSet PeerQueries::reachable() const {
