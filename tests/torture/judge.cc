@@ -64,7 +64,7 @@ FinalReads read_everything(const std::vector<std::string>& addresses, std::int64
   for (const std::string& key : ledger.keys()) {
     if (is_queue(key)) continue;
     RespReply reply;
-    // The run has failed once a key is unread, and each further one would take as long.
+    // One failed read fails the run, and each further one would wait for its timeout too.
     if (!reads.unread.empty() ||
         !read_key(key, addresses, process, turn, client, file, ledger, reply)) {
       reads.unread.push_back(key);

@@ -192,10 +192,11 @@ bool PeerQueries::on_frame(PrincipalId from, ByteView frame) {
   // fenced.
   if (round.fenced_at) stopped_.note_fenced(from, *round.fenced_at);
   std::optional<CommandReply> answer = decode_command_reply(content);
-  if (!answer || !round.controls) {
-    if (answer) round.answers.push_back(*std::move(answer));
-  } else if (const std::span<const CommandReply> items = items_in(*answer);
-             !items.empty() && std::holds_alternative<std::int64_t>(items[0].value) &&
+  std::span<const CommandReply> items;
+  if (answer) items = items_in(*answer);
+  if (answer && !round.controls) {
+    round.answers.push_back(*std::move(answer));
+  } else if (!items.empty() && std::holds_alternative<std::int64_t>(items[0].value) &&
              is_authentic()) {
     round.answers.push_back(items[0]);
     round.unconfirmed.erase(from);

@@ -2,6 +2,7 @@
 #include "plugins/object/kv/script/effects.h"
 
 #include <vector>
+
 #include "plugins/object/kv/budget.h"
 
 namespace parley::kv::script {
