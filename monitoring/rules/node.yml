@@ -61,14 +61,17 @@ groups:
       - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="plugin_not_applied"}', labels: { cause: "A changed plugin awaits an apply", remedy: "Run parley plan and parley apply, or put the running build back into the plugin folder." } }
       - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="builds_differ"}', labels: { cause: "The builds of a plugin differ", remedy: "Copy one build of the plugin to every host, and run parley apply. If the object has no quorum, first follow the log of a node." } }
       # No node exports these conditions. While all targets are ready, a node that is not scraped may
-      # serve an object. So may a ready node of 0.3.0, which lacks parley_serves.
+      # serve an object. So may a ready node of 0.3.0, which lacks parley_serves. If a node fails while
+      # Prometheus is stopped, its samples are never marked stale, so `up` must rule them out.
       - record: instance:parley_condition:remedy
         expr: >-
-          1 - (max by (job, deployment, namespace, service, exported_instance) (parley_serves or parley_has_quorum{exported_instance!~".*#.*"}) == 0
-          and on (job, deployment, namespace, service) (up unless parley_ready == 1)
-          unless on (job, deployment, namespace, service) (parley_ready == 1 unless ignoring (exported_instance) parley_serves)
+          1 - (max by (job, deployment, namespace, service, exported_instance) ((parley_serves or parley_has_quorum{exported_instance!~".*#.*"})
+          unless on (job, deployment, namespace, service, instance) up == 0) == 0
+          and on (job, deployment, namespace, service) (up == 0 or up unless parley_ready == 1)
+          unless on (job, deployment, namespace, service) (parley_ready == 1 unless up == 0 unless ignoring (exported_instance) parley_serves)
           or 0 * max by (job, deployment, namespace, service) (up{job="parley"} == 0 or parley_ready == 0)
-          unless on (job, deployment, namespace, service) (parley_serves or parley_has_quorum or parley_ready == 1))
+          unless on (job, deployment, namespace, service) ((parley_serves or parley_has_quorum or parley_ready == 1)
+          unless on (job, deployment, namespace, service, instance) up == 0))
         labels: { condition: "not_served", effect: unavailable, cause: "Out of service", remedy: "Bring enough of its nodes back. Do not delete any data directory." }
       # Service discovery drops the target of a deleted pod, so only its peers miss it.
       - record: instance:parley_condition:remedy
@@ -113,19 +116,22 @@ groups:
         expr: >-
           group by (job, deployment, namespace, service) (up{job="parley"} unless (parley_ready == 1 and ignoring (exported_instance) parley_serves
           and ignoring (deployment_name) parley_deployment_nodes and ignoring (principal) parley_node_removed)
+          or time() - timestamp(up{job="parley"}) > 150
           or max by (job, deployment, namespace, service, exported_instance) (parley_serves) == 0
           or count by (job, deployment, namespace, service) (group by (job, deployment, namespace, service, principal) (parley_node_removed))
           < max by (job, deployment, namespace, service) (parley_deployment_nodes)
           or count by (job, deployment, namespace, service) (group by (job, deployment, namespace, service, deployment_name) (parley_deployment_nodes)) > 1)
           unless on (job, deployment, namespace, service) instance:parley_condition:cause{effect=~"unavailable|unready|degraded"}
         labels: { effect: unknown, cause: "Some nodes or objects do not report their state", remedy: "Run parley status. Scrape exactly the nodes of this deployment, and upgrade those older than 0.4.0." }
-      # The causes, with the worst of their effects as the label `state`.
+      # The causes, with the worst of their effects as the label `state`. "healthy" also checks the
+      # scraped series, because a rule that fails records no cause.
       - record: instance:parley_condition:verdict
         expr: >-
           label_replace(instance:parley_condition:cause and on (job, deployment, namespace, service) instance:parley_condition:cause{effect="unavailable"}, "state", "unavailable", "", "")
           or on (job, deployment, namespace, service) label_replace(instance:parley_condition:cause and on (job, deployment, namespace, service) instance:parley_condition:cause{effect=~"unready|degraded"}, "state", "degraded", "", "")
           or on (job, deployment, namespace, service) label_replace(instance:parley_condition:cause and on (job, deployment, namespace, service) instance:parley_condition:cause{effect!="warning"}, "state", "unknown", "", "")
           or on (job, deployment, namespace, service) label_replace(instance:parley_condition:cause or on (job, deployment, namespace, service) min by (job, deployment, namespace, service) (parley_ready) == 1, "state", "healthy", "", "")
+          unless on (job, deployment, namespace, service) (up == 0 or parley_ready == 0 or parley_condition{effect!="warning"})
       # The objects and programs of each node. They are remembered while it is down or unready.
       - record: instance:parley_hosted:last
         expr: >-

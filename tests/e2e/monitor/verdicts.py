@@ -8,6 +8,7 @@ from pathlib import Path
 from typing import NamedTuple
 
 RULES = Path(__file__).resolve().parents[3] / "monitoring/rules/node.yml"
+DASHBOARD = RULES.parents[1] / "dashboards/parley.json"
 KV = 'exported_instance="kv"'
 Node = list[tuple[str, str, str]]  # The name, labels and values of each series.
 
@@ -32,6 +33,11 @@ def identity(principal: str = "$node", deployment: str = "own") -> Node:
         ("parley_deployment_nodes", f'deployment_name="{deployment}"', "$countx4")]
 
 
+def before_restart(node: Node) -> Node:
+    """The series end after a minute without a stale marker, as when Prometheus stops."""
+    return [(name, labels, values.replace("x4", "x1")) for name, labels, values in node]
+
+
 UP = [("up", "", "1x4")]
 DOWN = [("up", "", "0x4")]
 NAMELESS = UP + gauge("ready", 1) + gauge("serves", 1, KV)
@@ -43,6 +49,7 @@ ALONE = UNREADY + condition("no_quorum", "unready")
 FULL = READY + condition("disk_full", "degraded")
 MISSES_R2 = READY + gauge("peer_reachable", 0, 'peer="r2"')
 OLD = UP + gauge("ready", 1) + gauge("has_quorum", 1, KV)
+FAILED_UNSEEN = [("up", "", "1 1 _ 0 0"), *before_restart(READY[1:])]
 CASES = {
     "healthy": Case([READY, IDLE], "healthy", ["@"]),
     "warning": Case([READY + condition("quota_near", "warning")], "healthy", ["quota_near@r1"]),
@@ -75,7 +82,14 @@ CASES = {
     "removed node stopped": Case([REMOVED_R2], "healthy", ["@"], unscraped=1),
     "removed node scraped instead": Case([REMOVED_R2, IDLE], "unknown", ["@"], unscraped=1),
     "new effect": Case([READY + condition("new", "new")], "unknown", ["new@r1"]),
+    "old samples": Case([READY, before_restart(READY)], "unknown", ["@"]),
+    "quorum lost unseen": Case([ALONE, FAILED_UNSEEN],
+                               "unavailable", ["not_served@", "node_silent@r2"]),
+    "all failed unseen": Case([FAILED_UNSEEN], "unavailable", ["not_served@", "node_silent@r1"]),
 }
+# The recorded verdicts by state, and the state that the dashboard must show.
+RECORDED = [({"healthy": "1x4"}, "healthy"), ({"healthy": "1x2"}, "unknown"),
+            ({"healthy": "1x3", "degraded": "_x4 1"}, "degraded")]
 
 
 def expectation(name: str, case: Case) -> dict[str, object]:
@@ -101,7 +115,14 @@ def main() -> int:
                "values": values.replace("$count", str(len(case.nodes) + case.unscraped))}
               for name, case in CASES.items() for i, node in enumerate(case.nodes, 1)
               for metric, labels, values in node]
-    return run_promtool(series, [expectation(name, case) for name, case in CASES.items()])
+    expectations = [expectation(name, case) for name, case in CASES.items()]
+    panel = json.loads(DASHBOARD.read_text())["panels"][0]["targets"][0]["expr"]
+    for job, (verdicts, shown) in enumerate(RECORDED):
+        series += [{"series": f'instance:parley_condition:verdict{{job="{job}",state="{state}"}}',
+                    "values": values} for state, values in verdicts.items()]
+        expectations.append({"expr": panel.replace("$job", str(job)), "eval_time": "4m",
+                             "exp_samples": [{"labels": f'{{state="{shown}"}}', "value": 1}]})
+    return run_promtool(series, expectations)
 
 
 if __name__ == "__main__":
