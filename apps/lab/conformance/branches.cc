@@ -183,7 +183,8 @@ class SharedMember {
   void one_step() {
     const std::uint64_t dice = random_.below(100);
     if (dice < 50 && network_.in_flight() > 0) {
-      return network_.deliver(random_.below(network_.in_flight()), random_.chance(50'000));
+      const bool duplicates = random_.chance(50'000);
+      return network_.deliver(random_.below(network_.in_flight()), duplicates);
     }
     if (dice < 95) return next_call(callers_[random_.below(callers_.size())]);
     if (dice < 98) return static_cast<void>(network_.fire_timer(shared));

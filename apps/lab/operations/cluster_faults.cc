@@ -267,7 +267,8 @@ void ClusterFaults::on_stored(PrincipalId /*node*/, const revision::Revision& /*
   progressed_at_ = run_.world.now();
   if (!run_.plan.has(FaultClass::LongAbsence) || run_.covered.is_healed || prng_.below(4) > 0)
     return;
-  run_.hosts.schedule(draw_up_to(prng_, 64ms) / (1 << prng_.below(8)), [this] {
+  const int divisor = 1 << prng_.below(8);
+  run_.hosts.schedule(draw_up_to(prng_, 64ms) / divisor, [this] {
     if (const auto node = run_.draw_node(prng_)) inject(FaultClass::LongAbsence, *node, 1s);
   });
 }
