@@ -91,3 +91,10 @@ eventually replies 192.0.2.2 OK SET without-r1 yes
 start_store
 eventually replies 127.0.0.1 yes GET without-r1
 eventually "$parley" status
+
+# A later bundle must not point a host away from its data.
+cp "$(dirname "$0")/../fixtures/format_19/data_dir" parley-data/keys/r3
+"$parley" keys bundle
+tar -xOf bundles/r1.tar parley.toml | cmp - parley.toml
+tar -xOf bundles/r2.tar parley.toml | grep '^data_dir = "data"'
+tar -xOf bundles/r3.tar parley.toml | grep '^data_dir = "/var/lib/parley"'

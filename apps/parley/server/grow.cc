@@ -16,6 +16,7 @@
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/opened_deployment.h"
 #include "apps/parley/server/grown_deployment.h"
+#include "apps/parley/server/host_file.h"
 #include "apps/parley/server/host_setup_steps.h"
 #include "apps/parley/server/local_store.h"
 #include "apps/parley/verbs/verb.h"
@@ -118,22 +119,15 @@ class GrowCommand {
     return exit_code::ok;
   }
 
-  std::string relative_keys(const Deployment& deployment) const {
-    return std::filesystem::absolute(keys_directory(deployment))
-        .lexically_normal()
-        .lexically_relative(std::filesystem::absolute(file_).lexically_normal().parent_path());
-  }
-
   /// The service may write only to its own directory, and not beside its deployment file.
-  Result<std::string> toml_for_other_hosts(const Deployment& deployment) const {
+  std::optional<std::string> data_dir_of_new_hosts() const {
+    if (!options_.data_dir.empty()) return options_.data_dir;
     const TomlEditor editor{plan_.toml};
     const TomlValue* const own = editor.find({"deployment", "data_dir"});
     const bool suits_only_this_machine =
         !plan_.local && !nodes_here_.empty() && (own == nullptr || !own->text.starts_with('/'));
-    if (options_.data_dir.empty() && !suits_only_this_machine) return plan_.toml;
-    return with_directories(plan_.toml,
-                            options_.data_dir.empty() ? starter_data_directory : options_.data_dir,
-                            relative_keys(deployment));
+    if (suits_only_this_machine) return starter_data_directory;
+    return std::nullopt;
   }
 
   Status write_keys_and_bundles(const OpenedDeployment& grown) const {
@@ -146,15 +140,18 @@ class GrowCommand {
     }
     // The new nodes must wait for the cluster even if this machine has no trace of it.
     if (Status recorded = record_earlier_nodes(deployment, earlier); !recorded) return recorded;
-    const Result<std::string> remote = toml_for_other_hosts(deployment);
-    if (!remote) return remote.error();
+    const std::optional<std::string> data_dir = data_dir_of_new_hosts();
     for (PrincipalId node{0}; node.value < deployment.principals.size(); ++node.value) {
       const PrincipalEntry& entry = deployment.principals[node.value];
       if (entry.removed || nodes_here_.contains(entry.name)) continue;
       if (Status usable = check_bundled_keys(deployment, *grown.catalogue, node); !usable)
         return usable;
-      const auto bundle = write_key_bundle(deployment, file_, node, folder_ / bundle_directory,
-                                           is_added(entry.name) ? &*remote : &plan_.toml);
+      if (!earlier.contains(node)) {
+        if (Status recorded = record_host_data_dir(deployment, node, data_dir); !recorded)
+          return recorded;
+      }
+      const auto bundle =
+          write_host_bundle(deployment, file_, plan_.toml, node, folder_ / bundle_directory);
       if (!bundle) return bundle.error();
     }
     return {};
@@ -197,7 +194,7 @@ class GrowCommand {
       const bool is_first = !std::exchange(has_heading, true);
       if (is_first) fmt::print("\nGive the running nodes the keys for the new ones:\n");
       // The host that applies the file needs it too. The bundle's password may be outdated.
-      std::vector<std::string> parts{relative_keys(deployment)};
+      std::vector<std::string> parts{relative_key_directory(deployment, file_)};
       if (is_first && !applies_here) parts.push_back(file_.filename());
       print_bundle_step(folder_, node, parts, "");
     }

@@ -184,12 +184,4 @@ Result<GrownDeployment> plan_grown_deployment(const std::string& text, const Dep
   return GrowthPlanner{text, deployment, object}.run(hosts);
 }
 
-Result<std::string> with_directories(const std::string& text, const std::string& data_dir,
-                                     const std::string& key_directory) {
-  TomlEditor editor{text};
-  editor.set({"deployment", "data_dir"}, json_quoted(data_dir));
-  editor.set({"keys", "directory"}, json_quoted(key_directory));
-  return editor.result();
-}
-
 }  // namespace parley

@@ -28,8 +28,4 @@ struct GrownDeployment {
 Result<GrownDeployment> plan_grown_deployment(const std::string& text, const Deployment& deployment,
                                               const std::vector<std::string>& hosts);
 
-/// The file for a host that keeps its data in `data_dir`, and its keys in `key_directory`.
-Result<std::string> with_directories(const std::string& text, const std::string& data_dir,
-                                     const std::string& key_directory);
-
 }  // namespace parley

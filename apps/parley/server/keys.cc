@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "apps/host/deployment/read_deployment.h"
+#include "apps/host/deployment/text_file.h"
 #include "apps/host/keys/certificate_files.h"
 #include "apps/host/keys/generate_keys.h"
 #include "apps/host/keys/key_bundle.h"
@@ -16,6 +17,7 @@
 #include "apps/host/keys/list_keys.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/opened_deployment.h"
+#include "apps/parley/server/host_file.h"
 #include "apps/parley/verbs/verb.h"
 #include "apps/text/json_writer.h"
 #include "apps/text/quantity.h"
@@ -115,13 +117,15 @@ int bundle(const KeysOptions& options) {
   const std::filesystem::path file{options.file};
   const std::filesystem::path out =
       options.out.empty() ? file.parent_path() / "bundles" : std::filesystem::path{options.out};
+  const Result<std::string> text = read_text_file(file, limits::toml_size_max);
+  if (!text) return fail(exit_code::io, options.file + ": " + text.error().message);
   for (std::uint32_t id = 0; id < opened->deployment.principals.size(); ++id) {
     const PrincipalId node{id};
     if (opened->node.value_or(node) != node) continue;
     if (const Status usable = check_bundled_keys(opened->deployment, opened->catalogue, node);
         !usable)
       return fail(usable.error());
-    const auto written = write_key_bundle(opened->deployment, file, node, out);
+    const auto written = write_host_bundle(opened->deployment, file, *text, node, out);
     if (!written) return fail(written.error());
     fmt::print("wrote {}\n", written->string());
   }

@@ -1,0 +1,73 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/parley/server/host_file.h"
+
+#include <climits>
+
+#include "apps/host/deployment/text_file.h"
+#include "apps/host/deployment/toml_editor.h"
+#include "apps/host/keys/key_bundle.h"
+#include "apps/host/keys/key_file.h"
+#include "apps/host/keys/key_plan.h"
+#include "apps/host/os/replace_file.h"
+#include "apps/text/json_writer.h"
+
+namespace parley {
+namespace {
+
+std::filesystem::path data_dir_record(const Deployment& deployment, PrincipalId node) {
+  return keys_directory(deployment) / deployment.principals[node.value].name / "data_dir";
+}
+
+Result<std::string> text_for_host(const Deployment& deployment, const std::filesystem::path& file,
+                                  const std::string& text, PrincipalId node) {
+  const std::filesystem::path record = data_dir_record(deployment, node);
+  if (std::error_code error; !std::filesystem::exists(record, error) && !error) return text;
+  const Result<std::string> line = read_text_file(record, PATH_MAX);
+  if (!line) return Error{ErrorCode::Io, record.string() + ": " + line.error().message};
+  const std::string data_dir = line->substr(0, line->find_last_not_of("\r\n") + 1);
+  if (data_dir.empty() || line->size() > PATH_MAX || data_dir.find('\n') != std::string::npos)
+    return Error{ErrorCode::Configuration, record.string() + ": expected one line with a path"};
+  TomlEditor editor{text};
+  editor.set({"deployment", "data_dir"}, json_quoted(data_dir));
+  // By default the keys are in the data directory, but the bundle keeps them beside the file.
+  editor.set({"keys", "directory"}, json_quoted(relative_key_directory(deployment, file)));
+  return editor.result();
+}
+
+}  // namespace
+
+Status record_host_data_dir(const Deployment& deployment, PrincipalId node,
+                            const std::optional<std::string>& data_dir) {
+  const std::filesystem::path record = data_dir_record(deployment, node);
+  std::error_code error;
+  if (!data_dir) {
+    std::filesystem::remove(record, error);  // An earlier attempt may have written it.
+    return error ? Error{ErrorCode::Io, record.string() + ": " + error.message()} : Status{};
+  }
+  // A node that needs no keys has no folder yet.
+  for (const std::filesystem::path& folder : {keys_directory(deployment), record.parent_path()}) {
+    if (std::filesystem::exists(folder, error)) continue;
+    if (Status made = make_directory_durably(folder); !made) return made;
+    std::filesystem::permissions(folder, std::filesystem::perms::owner_all, error);
+    if (error) return Error{ErrorCode::Io, folder.string() + ": " + error.message()};
+  }
+  return write_private_file(record, *data_dir + '\n');
+}
+
+std::string relative_key_directory(const Deployment& deployment,
+                                   const std::filesystem::path& file) {
+  return std::filesystem::absolute(keys_directory(deployment))
+      .lexically_normal()
+      .lexically_relative(std::filesystem::absolute(file).lexically_normal().parent_path());
+}
+
+Result<std::filesystem::path> write_host_bundle(const Deployment& deployment,
+                                                const std::filesystem::path& file,
+                                                const std::string& text, PrincipalId node,
+                                                const std::filesystem::path& directory) {
+  const Result<std::string> own = text_for_host(deployment, file, text, node);
+  if (!own) return own.error();
+  return write_key_bundle(deployment, file, node, directory, &*own);
+}
+
+}  // namespace parley

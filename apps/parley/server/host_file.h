@@ -1,0 +1,29 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The deployment file for another host. A node that `parley grow` adds may keep its data elsewhere
+// than the first host does. Its key folder records that place, so that every bundle names it.
+#pragma once
+
+#include <filesystem>
+#include <optional>
+#include <string>
+
+#include "core/base/result.h"
+#include "core/kernel/deployment.h"
+
+namespace parley {
+
+/// With nullopt, the node uses the `data_dir` of the deployment file.
+Status record_host_data_dir(const Deployment& deployment, PrincipalId node,
+                            const std::optional<std::string>& data_dir);
+
+/// The path from the folder of the deployment file `file` to its key directory.
+std::string relative_key_directory(const Deployment& deployment, const std::filesystem::path& file);
+
+/// Writes the node's bundle into `directory`. `text` is the content of `file`, or its next content.
+Result<std::filesystem::path> write_host_bundle(const Deployment& deployment,
+                                                const std::filesystem::path& file,
+                                                const std::string& text, PrincipalId node,
+                                                const std::filesystem::path& directory);
+
+}  // namespace parley
