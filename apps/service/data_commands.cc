@@ -203,7 +203,13 @@ Bytes with_reply_limit(ByteView call, std::size_t reply_limit, std::uint32_t see
   write_number_word(writer, reply_limit);
   write_number_word(writer, seed);
   const bool reads = parts.mode == CallMode::AtLeastOnce;
-  return encode_call_of_parts(reads, parts.timeout, start, method.rest());
+  Bytes limited = encode_call_of_parts(reads, parts.timeout, start, method.rest());
+  if (parts.has_id) {
+    Call with_id = decode_call(limited).value();
+    with_id.id = decode_call(call).value().id;
+    limited = encode_call(with_id);
+  }
+  return limited;
 }
 
 bool exceeds_reply_limit(std::optional<ByteView> result) {

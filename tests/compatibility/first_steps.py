@@ -91,6 +91,22 @@ class FirstStepsTest(unittest.TestCase):
         self.assertIn("holds the data of node r1", self.parley("start", status=78))
         self.assertFalse((self.folder / "parley-data/r2").exists())
 
+    def test_a_reply_may_take_half_of_a_configured_quota(self) -> None:
+        self.start()
+        self.stop()
+        text = self.file.read_text()
+        self.file.write_text(text.replace("\n[resp]\n", '\n[resp]\nmemory_quota = "160MiB"\n'))
+        client = ["redis-cli", "-p", str(port := self.start())]
+        wait_until("the quota holds", lambda: b"167772160" in subprocess.check_output(
+            [*client, "CONFIG", "GET", "maxmemory"]))
+        ask(port, "SETRANGE v 35999999 x")
+        for prefix in ("", "PARLEY.CALL kv", "PARLEY.CALL ID a 1 kv"):
+            reply = subprocess.check_output([*client, *prefix.split(), "MGET", "v", "v"])
+            self.assertEqual(len(reply), 72_000_002, reply[:100])
+        ask(port, "RPUSH q first second")
+        for _ in range(2):
+            self.assertEqual(ask(port, "PARLEY.CALL ID a 2 kv LPOP q"), "first")
+
     def test_a_refused_growth_leaves_the_file(self) -> None:
         self.parley("init", ".", "--hosts", "192.0.2.1,192.0.2.2,192.0.2.3")
         text = self.file.read_text()

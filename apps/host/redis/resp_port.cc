@@ -234,6 +234,37 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
                     memory_.upload_size_max(object.memory_quota, object.memory_used.value_or(0)));
   }
 
+  bool named_call_takes_raised_limit(const Ask& ask) {
+    // The prefix must not take a method past the lowest limit on its size, which is about 1 MiB.
+    constexpr std::size_t prefixed_call_size_max = 1'000'000;
+    const InstanceId object = ask.served->instance;
+    const DataCommands* const commands = ask.served->target.commands();
+    if (ask.port != port_call || ask.reply_limit == 0 ||
+        ask.value.size() > prefixed_call_size_max || commands == nullptr ||
+        commands->find("parley.with") == nullptr ||
+        parts_.objects.cluster_version(object) <= cluster_version_waits)
+      return false;
+    // Of the derived quotas, memory_ describes only that of the port's own object.
+    if (object != facts_.instance && resp_of(parts_.tables.deployment).memory_quota == 0)
+      return false;
+    const std::optional<Command> method = decode_command(parts_of_call(ask.value).method);
+    return method && std::ranges::none_of(method->words, [](const std::string& word) {
+             return equal_words(word, "PARLEY.WITH");
+           });
+  }
+
+  /// A command gets the higher limit when it is repeated. A call by name gets it at once, because
+  /// its id would keep a refusal as the result.
+  void raise_reply_limit(Ask& ask) {
+    if (ask.served != nullptr) {
+      if (named_call_takes_raised_limit(ask))
+        ask.value = with_reply_limit(ask.value, raised_reply_limit, 0);
+    } else if (ask.exceeded_reply_limit && ask.parts.empty() &&
+               cluster_version() > cluster_version_waits) {
+      ask.reply_limit = raised_reply_limit;
+    }
+  }
+
   bool refuses_clients() const {
     constexpr Duration refusal_reported_for = 10s;
     return connections_.size() >= facts_.clients_max || lacks_descriptors() ||
@@ -259,9 +290,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
 
   void submit(const std::shared_ptr<Connection>& connection, Ask ask) override {
     router().set_sync_time(parts_.driver.sync_time());
-    if (ask.exceeded_reply_limit && ask.parts.empty() && memory_.has_spare_room() &&
-        cluster_version() > cluster_version_waits)
-      ask.reply_limit = raised_reply_limit;
+    if (memory_.has_spare_room()) raise_reply_limit(ask);
     const std::uint64_t size_max = call_size_max(ask);
     if (ask.port != port_call || ask.value.size() <= size_max)
       return router().submit(connection, std::move(ask));
