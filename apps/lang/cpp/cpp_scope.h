@@ -32,6 +32,8 @@ class CppScope {
 
   /// A name that nothing visible has, as close to what is wanted as can be.
   std::string claim(std::string_view wanted);
+  /// Whether this scope or a related one has given out the name.
+  bool has_claimed(const std::string& name) const { return claimed_->contains(name); }
 
   /// The code, with directives around it that suspend any macro named like something that was
   /// claimed in this scope or in a related one.

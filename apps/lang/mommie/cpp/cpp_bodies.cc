@@ -105,7 +105,8 @@ void CppRole::write_body(std::uint16_t number) {
   cpp.verbatim(*transition.cpp, file_of(program_, transition.cpp_span, source_),
                transition.cpp_span.begin.line);
   out_.line("/// Its BODY CPP.");
-  out_.function("void " + own_.transitions[number], parameters, "", unpacked(number, in, cpp));
+  out_.function("void " + own_.transitions[number], parameters, "",
+                unpacked(number, in, names_.with_earlier_names(program_, *transition.cpp, cpp)));
 }
 
 void CppRole::block(const std::vector<Statement>& block, const CppExpressions& in, CppText& out) {

@@ -75,7 +75,57 @@ std::vector<std::string> claim_types(const Types& types, CppScope& scope) {
   return names;
 }
 
+/// Whether the text has the name, not as a member, before parentheses or template arguments.
+bool calls_name(std::string_view text, std::string_view name) {
+  for (std::size_t at = text.find(name); at != text.npos; at = text.find(name, at + 1)) {
+    const std::size_t next = text.find_first_not_of(' ', at + name.size());
+    const std::size_t before = std::min<std::size_t>(at, 1);
+    const bool has_arguments =
+        next != text.npos && (text[next] == '(' || text[at + name.size()] == '<');
+    if (has_arguments && !text.substr(0, at).ends_with("->") &&
+        uses_name(text.substr(at - before, before + name.size()), name))
+      return true;
+  }
+  return false;
+}
+
+/// A body that calls the name, or has the type's new name, means the inherited function. A variable
+/// may have the name too.
+template <class Types>
+void alias_types(const Types& types, const std::vector<std::string>& names, const CppScope& scope,
+                 std::string_view text, CppText& out) {
+  for (std::size_t i = 0; i < types.size(); ++i) {
+    const std::string& earlier = types[i].name;
+    if (names[i] == earlier + "_type" && uses_name(text, earlier) && !uses_name(text, names[i]) &&
+        !scope.has_claimed(earlier) && !calls_name(text, earlier))
+      out.line("using " + earlier + " [[maybe_unused]] = " + names[i] + ';');
+  }
+}
+
 }  // namespace
+
+CppText CppNames::with_earlier_names(const Program& program, std::string_view text,
+                                     const CppText& body) const {
+  CppText out;
+  alias_types(program.enumerations, enumerations, scope, text, out);
+  alias_types(program.records, records, scope, text, out);
+  // Only a macro is an alias for a field too.
+  CppText after;
+  for (const char* earlier : {"changed_", "digest_cache_", "hash_", "principal_named"}) {
+    const std::string current = CppScope{reserved()}.claim(earlier);
+    if (!scope.has_claimed(current) || text.find(earlier) == text.npos ||
+        calls_name(text, earlier) || uses_name(text, current))
+      continue;
+    out.line(std::string{"#define "} + earlier + ' ' + current);
+    after.line(std::string{"#undef "} + earlier);
+  }
+  if (out.empty()) return body;
+  out.open("");
+  out.append(body);
+  out.close();
+  out.append(after);
+  return out;
+}
 
 CppNames::CppNames(const Program& program) : scope(reserved(program)) {
   const auto claim = [](const auto& list, CppScope& from, std::string_view prefix = "") {

@@ -34,6 +34,10 @@ struct CppNames {
   CppNames(const CppNames&) = delete;  // Scopes point to the one around them.
   CppNames& operator=(const CppNames&) = delete;
 
+  /// `body`, whose source is `text`, inside aliases for the names of release 0.1.0 that it uses.
+  CppText with_earlier_names(const Program& program, std::string_view text,
+                             const CppText& body) const;
+
   CppScope scope{};  ///< Of what is outside of roles.
 
   std::string shared;  ///< What holds constants and the definitions outside of roles.
