@@ -345,6 +345,21 @@ class ChangeTest(HostsTest):
             os.close(ours)
             self.assertIn(b"kv is no longer stored on disk", shown)
 
+    def check_changes_of_an_ado(self) -> None:
+        hosts, source = self.hosts, self.hosts.home(0) / "shop.ado"
+        hosts.expect(1, "PARLEY.CALL ID alice 1 shop sell", "3")
+        extended = TICKETS.replace("  method", "  shared Nat returned := 0;\n  method")
+        source.write_text(extended)
+        self.assertIn("same shared variables", hosts.apply(0, status=78))
+        # A replaced DApp would reject this id.
+        hosts.expect(1, "PARLEY.CALL ID alice 1 shop sell", "3")
+        source.write_text(TICKETS.replace("sold + 1", "sold + 10"))
+        hosts.apply(0)
+        hosts.expect(1, "PARLEY.CALL ID alice 2 shop sell", "13")
+        source.write_text(extended)
+        hosts.apply(0, "--delete", "pool")
+        hosts.expect(1, "PARLEY.CALL ID alice 3 shop sell", "1")
+
     def test_programs_and_dapps_come_and_go(self) -> None:
         hosts = self.hosts
         hosts.begin()
@@ -366,6 +381,7 @@ class ChangeTest(HostsTest):
         self.assertIn("buzz", hosts.parley(0, "watch", "--node", "r0", "--all", "--count", "2"))
         hosts.restart(2)
         hosts.expect(2, "PARLEY.CALL shop sell", "2")
+        self.check_changes_of_an_ado()
         # The change waits for a node that never starts.
         hosts.members, hosts.tables, hosts.served = [0, 1, 2, 3], "", []
         hosts.write(0)

@@ -20,6 +20,7 @@
 #include "apps/host/startup/settings_plan.h"
 #include "apps/host/storage/local_record.h"
 #include "apps/service/resp_settings.h"
+#include "core/api/object.h"
 #include "core/loader/sha256.h"
 
 namespace parley {
@@ -94,6 +95,37 @@ Status check_transition(const OpenedDeployment& from, const OpenedDeployment& to
   if (!before || !after) return before ? after.error() : before.error();
   for (const PrincipalId node : nodes.members()) {
     if (Status fits = check_adoption(**before, **after, node); !fits) return fits;
+  }
+  return {};
+}
+
+/// Null unless the object is an ADO. Only such a type has an '@' in its name.
+std::unique_ptr<Object> initial_ado(const ObjectEntry* entry) {
+  if (entry == nullptr || entry->plugins == nullptr ||
+      entry->object.name.find('@') == std::string::npos)
+    return nullptr;
+  const ObjectFactory* const factory = entry->plugins->object(entry->object.name);
+  return factory == nullptr ? nullptr : factory->create(entry->object.config);
+}
+
+/// No trial gives an ADO the running state. Each snapshot lists the shared variables, so the
+/// initial one shows whether the successor can read it.
+Status check_ado_handovers(const Revision& next, const Deployment& during) {
+  for (const revision::PlanStep& step : next.steps) {
+    if (step.kind != revision::StepKind::Handover) continue;
+    const revision::InstanceRecord& record = *next.instance(step.instance);
+    const auto source = initial_ado(during.object(record.predecessor));
+    const auto successor = initial_ado(during.object(record.id));
+    if (source == nullptr || successor == nullptr) continue;
+    Bytes state;
+    source->snapshot(state);
+    if (successor->restore(state)) continue;
+    return Error{ErrorCode::Configuration,
+                 fmt::format("nothing was changed, because the new ADO cannot read the state of "
+                             "object {0}: expected the same shared variables, with the same types "
+                             "and order. Move the state with `parley objects export` and `parley "
+                             "objects import`, or add --delete {0} to start empty",
+                             record.name)};
   }
   return {};
 }
@@ -527,6 +559,7 @@ Status RunningDeployment::check_plan(const Revision& current, revision::ChangePl
       return fits;
   }
   if (Status fits = check_transition(*during, *after, nodes); !fits) return fits;
+  if (Status fits = check_ado_handovers(plan.next, during->deployment); !fits) return fits;
   return will_apply && has_all_nodes_here(plan.next, data_dir_) ? make_missing_keys(*during)
                                                                 : Status{};
 }
