@@ -131,7 +131,8 @@ groups:
           or on (job, deployment, namespace, service) label_replace(instance:parley_condition:cause and on (job, deployment, namespace, service) instance:parley_condition:cause{effect=~"unready|degraded"}, "state", "degraded", "", "")
           or on (job, deployment, namespace, service) label_replace(instance:parley_condition:cause and on (job, deployment, namespace, service) instance:parley_condition:cause{effect!="warning"}, "state", "unknown", "", "")
           or on (job, deployment, namespace, service) label_replace(instance:parley_condition:cause or on (job, deployment, namespace, service) min by (job, deployment, namespace, service) (parley_ready) == 1, "state", "healthy", "", "")
-          unless on (job, deployment, namespace, service) (up == 0 or parley_ready == 0 or parley_condition{effect!="warning"})
+          unless on (job, deployment, namespace, service) (up == 0 or parley_ready == 0 or parley_condition{effect!="warning"}
+          or instance:parley_condition:remedy{effect!="warning"})
       # The objects and programs of each node. They are remembered while it is down or unready.
       - record: instance:parley_hosted:last
         expr: >-
