@@ -231,6 +231,17 @@ TEST_F(BlockingTest, AKeyOfAnotherTypeOrDatabaseLeavesAClientParked) {
   EXPECT_EQ(heard(1), "*2 $1 q $1 b");
 }
 
+TEST_F(BlockingTest, AKeyOfAnotherTypeNeitherHidesAnElementNorDelaysTheTimeout) {
+  say(1, "BLPOP p q 0.5");
+  say(2, "BLPOP p q 0.5");
+  write_elsewhere({"SADD", "p", "a"});
+  write_elsewhere({"RPUSH", "q", "b"});
+  now += 500ms;
+  catch_up();
+  EXPECT_EQ(heard(1), "*2 $1 q $1 b");
+  EXPECT_EQ(heard(2), "*-1");
+}
+
 TEST_F(BlockingTest, AnEntryGoesToAllReadersAndToOneConsumerOfEachGroup) {
   say(0, "XADD s 1 f old; XGROUP CREATE s g $; XGROUP CREATE s h $");
   for (const std::size_t client : {1U, 2U}) say(client, "XREAD BLOCK 0 STREAMS s $");
