@@ -75,6 +75,12 @@ std::uint64_t command_stamp(ObjectService& service, InstanceId object) {
   return service.stamp_ms(object) | (is_marked ? stamp_valkey_bit : 0);
 }
 
+/// A node that is leaving does not host the successor of a handover, and has no membership for it.
+SharedMembership membership_or_empty(const ServiceDriver& driver, InstanceId object) {
+  SharedMembership membership = driver.membership(object);
+  return membership != nullptr ? membership : std::make_shared<const Membership>();
+}
+
 }  // namespace
 
 void ObjectService::Pending::finish(const ServiceAnswer& answer) const {
@@ -512,10 +518,9 @@ VersionGate& ObjectService::gate_of(InstanceId object) {
 ObjectStatus ObjectService::status(InstanceId object) const {
   object = hosted(object);
   const bool is_suspended = driver_.suspension(object) != nullptr;
-  const SharedMembership membership = driver_.membership(object);
   return object_status_of(tables_.deployment, self_,
                           is_suspended ? nullptr : driver_.machine(object),
-                          membership == nullptr ? Membership{} : *membership);
+                          *membership_or_empty(driver_, object));
 }
 
 const Object* ObjectService::replica(InstanceId object) const {
@@ -527,11 +532,8 @@ const Object* ObjectService::replica(InstanceId object) const {
 }
 
 bool ObjectService::follows_log(InstanceId object) const {
-  object = hosted(object);
-  const SharedMembership membership = driver_.membership(object);
-  // A node that is leaving does not host the successor of a handover.
-  return membership != nullptr &&
-         (membership->members.contains(self_) || membership->learners.contains(self_));
+  const SharedMembership membership = membership_or_empty(driver_, hosted(object));
+  return membership->members.contains(self_) || membership->learners.contains(self_);
 }
 
 bool ObjectService::has_single_log(InstanceId object) const {

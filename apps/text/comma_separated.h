@@ -14,4 +14,9 @@ inline std::string comma_separated(const std::vector<std::string>& parts) {
   return text;
 }
 
+/// For a cell of a table, which shows an empty list as a dash.
+inline std::string comma_list(const std::vector<std::string>& parts) {
+  return parts.empty() ? "-" : comma_separated(parts);
+}
+
 }  // namespace parley

@@ -245,7 +245,7 @@ struct Deployment {
   std::vector<ObjectEntry> objects;
   std::vector<ProgramEntry> programs;
   std::vector<DAppEntry> dapps{};
-  Duration plugin_call_limit = 20s;  ///< 0: a call may take any time.
+  Duration plugin_call_limit{};  ///< 0: a call may take any time.
   std::uint64_t key_epoch = 1;
   std::string key_directory{};  ///< Empty: `keys` in the data directory.
   bool allow_founding = true;

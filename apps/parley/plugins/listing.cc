@@ -18,10 +18,6 @@
 namespace parley {
 namespace {
 
-std::string joined(const std::vector<std::string>& words) {
-  return words.empty() ? "-" : comma_separated(words);
-}
-
 void write_field(JsonWriter& json, const PluginField& field) {
   json.begin_object().key("name").text(field.name).key("type").text(field_type_word(field.type));
   json.key("required").boolean(field.required).key("default");
@@ -80,7 +76,7 @@ Row row_of(const PluginFile& file) {
           facts.version,
           maturity_word(facts.maturity),
           fault_model_word(facts.fault_model),
-          joined(guarantee_words(facts.guarantees)),
+          comma_list(guarantee_words(facts.guarantees)),
           status};
 }
 
@@ -174,7 +170,7 @@ void print_inspection(const PluginFile& file) {
   line("version", facts.version);
   line("maturity", maturity_word(facts.maturity));
   line("fault model", fault_model_word(facts.fault_model));
-  line("guarantees", joined(guarantee_words(facts.guarantees)));
+  line("guarantees", comma_list(guarantee_words(facts.guarantees)));
   if (facts.c_abi != 0) {
     line("abi", fmt::format("C {}", facts.c_abi));
   } else {

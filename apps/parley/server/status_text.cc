@@ -10,6 +10,7 @@
 
 #include "apps/control/status/summary.h"
 #include "apps/host/dashboard/status_json.h"
+#include "apps/text/comma_separated.h"
 #include "core/text/text.h"
 
 namespace parley {
@@ -40,10 +41,6 @@ std::string aligned(const std::vector<TextRow>& rows) {
     text += '\n';
   }
   return text;
-}
-
-std::string comma_list(const std::vector<std::string>& words) {
-  return words.empty() ? "-" : fmt::format("{}", fmt::join(words, ", "));
 }
 
 std::string short_list(const std::vector<std::string>& names) {
