@@ -147,13 +147,16 @@ async function startDeployments(context) {
   for (const node of replicas) store.start(node);
   programs.start();
   for (const each of [store, programs]) await eventually(() => each.run('status', each.file));
+  // The load outlives the clusters' files by a moment, so it must not read them.
+  const ports = replicas.map((node) => Number(store.port(node, 'resp')));
+  const input = `${programs.url('n1')}/programs/broadcast/input`;
   const load = setInterval(() => {
-    for (const node of replicas) {
+    for (const port of ports) {
       // LPOP fails, for the panels of errors.
-      net.connect(Number(store.port(node, 'resp')), '127.0.0.1')
+      net.connect(port, '127.0.0.1')
         .on('error', () => null).resume().write(`${'INCR n\r\n'.repeat(20)}LPOP n\r\nQUIT\r\n`);
     }
-    fetch(`${programs.url('n1')}/programs/broadcast/input`, { method: 'POST', body: 'tell("x")' })
+    fetch(input, { method: 'POST', body: 'tell("x")' })
       .then((answer) => answer.text()).catch(() => null);
   }, 1000);
   return { store, programs, load };
