@@ -155,6 +155,20 @@ TEST_F(TurnsTest, NoPopIsSentBeforeTheReplicaHasItsPush) {
   EXPECT_EQ(heard(1), "*2 $1 q $1 a");
 }
 
+TEST_F(TurnsTest, AKeyOfAnotherTypeNeitherHidesAnElementNorEndsTheWait) {
+  say(1, "BLPOP p q 90");
+  say(2, "BLPOP p q 90");
+  say(0, "SADD p a");
+  now += WaitTicket::renewal_interval;
+  catch_up();
+  say(0, "RPUSH q b");
+  EXPECT_EQ(heard(1), "*2 $1 q $1 b");
+  EXPECT_EQ(heard(2), "");
+  now += 60s;
+  catch_up();
+  EXPECT_EQ(heard(2), "*-1");
+}
+
 TEST_F(TurnsTest, OnlyTheNodeWhoseTurnItIsMakesAnAttemptUnlessItIsDown) {
   pop_elsewhere();
   say(1, "BLPOP q 0");
@@ -229,17 +243,6 @@ TEST_F(BlockingTest, AKeyOfAnotherTypeOrDatabaseLeavesAClientParked) {
   EXPECT_EQ(heard(1), "");
   say(0, "RPUSH q b");
   EXPECT_EQ(heard(1), "*2 $1 q $1 b");
-}
-
-TEST_F(BlockingTest, AKeyOfAnotherTypeNeitherHidesAnElementNorDelaysTheTimeout) {
-  say(1, "BLPOP p q 0.5");
-  say(2, "BLPOP p q 0.5");
-  write_elsewhere({"SADD", "p", "a"});
-  write_elsewhere({"RPUSH", "q", "b"});
-  now += 500ms;
-  catch_up();
-  EXPECT_EQ(heard(1), "*2 $1 q $1 b");
-  EXPECT_EQ(heard(2), "*-1");
 }
 
 TEST_F(BlockingTest, AnEntryGoesToAllReadersAndToOneConsumerOfEachGroup) {
