@@ -140,7 +140,7 @@ add_executable(parley ${parley_sources})
 add_dependencies(parley generated_headers)
 target_link_libraries(parley PRIVATE parley_prover parley_simulation parley_traces parley_language
   parley_client_objects object_oracle_objects nlohmann_json::nlohmann_json PkgConfig::md4c)
-target_precompile_headers(parley PRIVATE <CLI/CLI.hpp> ${PARLEY_STANDARD_HEADERS})
+parley_precompile_headers(parley <CLI/CLI.hpp> ${PARLEY_STANDARD_HEADERS})
 add_executable(parley::command ALIAS parley)
 add_custom_command(TARGET parley POST_BUILD VERBATIM
   COMMAND ${CMAKE_COMMAND} -D PARLEY=$<TARGET_FILE:parley> -D OUTPUT=${PROJECT_BINARY_DIR}/share

@@ -24,6 +24,9 @@ function(parley_add_command_test name label timeout)
   endif()
   add_test(NAME ${name} COMMAND ${test_COMMAND})
   set_tests_properties(${name} PROPERTIES LABELS ${label} TIMEOUT ${timeout})
+  if(label MATCHES "^(conformance|sim|explore|fuzz)$")  # A heap on huge pages saves them a tenth.
+    set_tests_properties(${name} PROPERTIES ENVIRONMENT MALLOC_CONF=thp:always)
+  endif()
   add_custom_target(${name})
   add_dependencies(tests_${label} ${name})
   if(test_NEEDS)
@@ -37,7 +40,7 @@ foreach(level UNOPTIMIZED LESS_OPTIMIZED)
   add_executable(${target} EXCLUDE_FROM_ALL precompiled.cc)
   target_link_libraries(${target} PRIVATE parley_flags GTest::gmock)
   target_compile_options(${target} PRIVATE ${PARLEY_${level}})
-  target_precompile_headers(${target} PRIVATE
+  parley_precompile_headers(${target}
     <gtest/gtest.h> <filesystem> <fstream> <thread> ${PARLEY_STANDARD_HEADERS})
 endforeach()
 

@@ -95,6 +95,8 @@ parley_add_command_test(unit_api_digest unit 300
 
 parley_add_command_test(unit_scripts unit 300
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/unit/scripts/dev_test.sh ${PROJECT_SOURCE_DIR})
+parley_add_command_test(unit_caches unit 300
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/unit/scripts/cache_test.sh ${PROJECT_SOURCE_DIR})
 
 # Applications of release 0.2.0. They use the ports of the tutorial that they come from.
 parley_add_command_test(e2e_library_compatibility e2e 300

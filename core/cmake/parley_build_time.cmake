@@ -10,7 +10,7 @@
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
   set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
-    CCACHE_DEPEND=1 CCACHE_SLOPPINESS=pch_defines,time_macros
+    CCACHE_DEPEND=1 CCACHE_PCH_EXTSUM=1 CCACHE_SLOPPINESS=pch_defines,time_macros
     GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864 ${CCACHE_PROGRAM})
 endif()
 
@@ -85,12 +85,32 @@ if(CMAKE_BUILD_TYPE STREQUAL Sanitize AND CMAKE_CXX_COMPILER_ID STREQUAL Clang)
   endforeach()
 endif()
 
+# CMake would also name the header's source, by an absolute path that ccache does not rewrite.
+if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+  set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
+endif()
+
+# parley_precompile_headers(TARGET HEADER...)
+#
+# clang writes absolute paths and modification times into a precompiled header, so no two clones
+# would share what is compiled with it. ccache therefore hashes the .sum file instead. The options
+# suffice there, because clang lists the precompiled files among the dependencies of each object.
+function(parley_precompile_headers target)
+  target_precompile_headers(${target} PRIVATE ${ARGN})
+  if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
+    set(property "$<TARGET_PROPERTY:${target}")
+    file(GENERATE OUTPUT CMakeFiles/${target}.dir/cmake_pch.hxx.pch.sum
+      CONTENT "${property},COMPILE_DEFINITIONS> ${property},COMPILE_OPTIONS>"
+      CONDITION $<COMPILE_LANGUAGE:CXX>)
+  endif()
+endfunction()
+
 # A header that was precompiled with optimization cannot be used without, so there are two.
 foreach(target parley_standard_headers parley_standard_headers_unoptimized)
   file(CONFIGURE OUTPUT ${PROJECT_BINARY_DIR}/generated/${target}.cc CONTENT "")
   add_library(${target} OBJECT EXCLUDE_FROM_ALL ${PROJECT_BINARY_DIR}/generated/${target}.cc)
   target_link_libraries(${target} PRIVATE parley_flags)
-  target_precompile_headers(${target} PRIVATE ${PARLEY_STANDARD_HEADERS})
+  parley_precompile_headers(${target} ${PARLEY_STANDARD_HEADERS})
 endforeach()
 target_compile_options(parley_standard_headers_unoptimized PRIVATE -O0)
 

@@ -7,7 +7,6 @@
 readonly lint_exempt=tests/scripts/lint_exempt.txt
 # Versions before 21 also run every check on the system headers, which takes several times as long.
 readonly clang_tidy_versions=(22 21 20 19 18)
-readonly heap_on_huge_pages=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864
 
 clang_tidy() { versioned_command clang-tidy "${clang_tidy_versions[@]}"; }
 
@@ -87,9 +86,18 @@ tidy_units() {
     LC_ALL=C sort
 }
 
+# Prints what decides the findings in every unit. `requested_files` is set by verb_lint; together
+# with the exempt list, it determines the files in which findings are reported.
+tidy_settings() {
+  echo "$requested_files"
+  "$(clang_tidy)" --version
+  find_sources -name .clang-tidy |
+    xargs sha256sum "$lint_exempt" tests/scripts/{lint,tidy_unit}.sh
+}
+
 # run_clang_tidy FILE...: reports findings in these files only, not in other headers they include.
 run_clang_tidy() {
-  local filter compiler precompiled
+  local filter compiler precompiled settings
   filter="/($(IFS='|' && echo "$*"))\$"
   # clang-tidy reads only those precompiled headers that its own version of clang wrote, at the same
   # optimization level. A Debug build has one level for all files.
@@ -101,10 +109,9 @@ run_clang_tidy() {
   mapfile -t precompiled < <(ninja -C build-lint -t targets all | sed -n 's/\.pch: .*/.pch/p')
   compile build-lint generated_headers "${precompiled[@]}" || return
   say "clang-tidy on $# files"
-  # xargs appends each unit's main file, followed by an -include option for each of its other files.
-  tidy_units "$@" | sed -E 's/ +/ --extra-arg=-include/g' |
-    GLIBC_TUNABLES=$heap_on_huge_pages xargs -L 1 -P "$(nproc)" "$(clang_tidy)" -p build-lint \
-      --quiet --header-filter="$filter" --extra-arg="-I$PWD/build-lint/generated" 2>&1 |
+  settings=$(tidy_settings | sha256sum) || return
+  tidy_units "$@" | TIDY_COMMAND=$(clang_tidy) TIDY_FILTER=$filter TIDY_SETTINGS=$settings \
+    xargs -L 1 -P "$(nproc)" tests/scripts/tidy_unit.sh 2>&1 |
     sed -E '/^[0-9]+ warnings? generated\.$/d'
 }
 
@@ -145,6 +152,7 @@ lint_test_client() {
 # lint [FILE...]: checks all sources that are not exempt, or the given ones.
 verb_lint() {
   local sources c_sources scripts javascript python_files ruby_files file failed=()
+  local requested_files=$*
   verb_setup
   ensure_packages clang-format shellcheck "$(any_of "${clang_tidy_versions[@]/#/clang-tidy-}")"
   check_exempt_list || failed+=("the exempt list")
