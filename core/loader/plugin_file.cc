@@ -8,7 +8,9 @@
 
 #include <cerrno>
 #include <cstring>
+#include <mutex>
 #include <optional>
+#include <set>
 #include <string_view>
 
 #include "core/loader/sha256.h"
@@ -104,8 +106,18 @@ std::optional<RefusalGrounds> check_digest(ByteView file) {
   if (file.size() < size) return std::nullopt;
   const std::string_view line = text_of(file.last(size));
   if (!line.starts_with(before) || !line.ends_with('\n')) return std::nullopt;
+  // A node scans its plugins several times, and SHA-256 would take most of its start. The digest
+  // guards against accidents only, so a fast checksum may recognize content that has passed.
+  static std::mutex mutex;
+  static std::set<std::size_t> passed;
+  const std::size_t checksum = std::hash<std::string_view>{}(text_of(file));
+  const std::lock_guard lock{mutex};
+  if (passed.contains(checksum)) return std::nullopt;
   const Digest digest = sha256(file.first(file.size() - size));
-  if (line.substr(before.size(), digits_count) == to_hex(digest.bytes)) return std::nullopt;
+  if (line.substr(before.size(), digits_count) == to_hex(digest.bytes)) {
+    passed.insert(checksum);
+    return std::nullopt;
+  }
   return RefusalGrounds{RefusalReason::Damaged, "the file contents as built",
                         "contents that do not match the appended digest",
                         "build or install it again"};

@@ -30,6 +30,7 @@ TEST(PluginLadderTest, TakesAWellMadeFile) {
 TEST(PluginLadderTest, RefusesDamageAnywhere) {
   const TemporaryDirectory directory;
   const Bytes whole = contents(fixture("well_made"));
+  EXPECT_EQ(static_reason(directory.write("damaged.so", whole)), "");  // A pass must not linger.
   for (std::size_t place = 1'000; place + 100 < whole.size(); place += whole.size() / 50) {
     Bytes damaged = whole;
     damaged[place] ^= 4;
