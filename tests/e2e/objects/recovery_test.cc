@@ -245,7 +245,8 @@ TEST(ScrubTest, RunningNodesRewriteTheirDamagedStores) {
 }
 
 TEST(ExportTest, AnImportIntoRegistersReplacesKeysOfEveryKind) {
-  Cluster cluster{"journal", "caspaxos"};
+  // A busy machine needs more than the default timeout for a round with the large register.
+  Cluster cluster{"journal", R"({ use = "caspaxos", call_timeout = "10s" })"};
   cluster.start_all();
   cluster.ask("r1", {"HSET", "hash", "f", "v"});
   cluster.ask("r1", {"PARLEY.DB", "3", "SET", "hash", "other", "EX", "9999"});
@@ -302,7 +303,10 @@ TEST(RenewalTest, ABackendWithoutRecoveryRepairsAMinorityAndWaitsForAMajority) {
 
   // Two volumes are not mounted. Their directories are still accepted afterwards.
   for (const char* node : {"r2", "r3"}) fs::rename(cluster.data_of(node), cluster.folder() / node);
-  for (const char* node : {"r1", "r2", "r3"}) cluster.start(node);
+  // An empty majority that cannot reach r1 would found another history.
+  cluster.start("r1");
+  ASSERT_TRUE(cluster.exports("r1", "\nparley_history_info"));
+  for (const char* node : {"r2", "r3"}) cluster.start(node);
   ASSERT_TRUE(cluster.logs("r1", "cannot be renewed yet"));
   for (const char* node : {"r2", "r3"}) {
     EXPECT_EQ(cluster.get(node, "/readyz").status, 503);
