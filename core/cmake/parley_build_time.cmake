@@ -86,8 +86,10 @@ if(CMAKE_BUILD_TYPE STREQUAL Sanitize AND CMAKE_CXX_COMPILER_ID STREQUAL Clang)
 endif()
 
 # CMake would also name the header's source, by an absolute path that ccache does not rewrite.
+# ccache hashes the files on disk, so clang must refuse a precompiled header that is out of date.
 if(CMAKE_CXX_COMPILER_ID STREQUAL Clang)
-  set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>)
+  set(CMAKE_CXX_COMPILE_OPTIONS_USE_PCH -Xclang -include-pch -Xclang <PCH_FILE>
+    -Xclang -fmodules-validate-system-headers)
 endif()
 
 # parley_precompile_headers(TARGET HEADER...)

@@ -8,6 +8,7 @@ readonly lint_exempt=tests/scripts/lint_exempt.txt
 # Versions before 21 also run every check on the system headers, which takes several times as long.
 readonly clang_tidy_versions=(22 21 20 19 18)
 
+ensure_clang_tidy() { ensure_packages "$(any_of "${clang_tidy_versions[@]/#/clang-tidy-}")"; }
 clang_tidy() { versioned_command clang-tidy "${clang_tidy_versions[@]}"; }
 
 # Prints the files under the repository's root that match the given find(1) expression.
@@ -154,7 +155,8 @@ verb_lint() {
   local sources c_sources scripts javascript python_files ruby_files file failed=()
   local requested_files=$*
   verb_setup
-  ensure_packages clang-format shellcheck "$(any_of "${clang_tidy_versions[@]/#/clang-tidy-}")"
+  ensure_packages clang-format shellcheck
+  ensure_clang_tidy
   check_exempt_list || failed+=("the exempt list")
   if (($# == 0)); then
     mapfile -t sources < <(linted_files)

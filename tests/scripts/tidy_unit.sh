@@ -32,7 +32,7 @@ if [[ -v TIDY_UNIT ]]; then
   exit
 fi
 
-commands=$(compile_commands "$1")
+commands=$(compile_commands "$(realpath -s --relative-to=. "$1")")
 # clang-tidy infers the options of a file that has no command from those of all other files.
 key=$(echo "$TIDY_SETTINGS $* ${commands:-$(compile_commands)}" | sha256sum)
 export TIDY_UNIT=$* TIDY_RESULT=$PWD/build-lint/tidy/${key%% *}

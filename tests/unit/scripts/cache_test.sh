@@ -8,12 +8,14 @@
 # shellcheck source=/dev/null
 source "$1/tests/packaging/steps.sh"
 source "$1/tests/scripts/dependencies.sh"
+source "$1/tests/scripts/lint.sh"
 make_work
 cd "${work:?}" || exit
 export CCACHE_DIR=$work/cache
 
-compiler=$(clang_command) || true
-if ! available ccache "$compiler" clang-tidy; then
+compiler=$(clang_command)
+linter=$(clang_tidy)
+if ! available ccache "$compiler" "$linter"; then
   skip "needs ccache, clang and clang-tidy"
   exit
 fi
@@ -32,7 +34,7 @@ target_include_directories(small PRIVATE \${PROJECT_SOURCE_DIR})
 parley_precompile_headers(small <value.h>)
 TEXT
   printf '#pragma once\n#define VALUE "first"\n' >value.h
-  printf '#include <value.h>\nint main() { __builtin_printf(VALUE); }\n' >main.cc
+  echo 'int main() { __builtin_printf(VALUE); }' >main.cc
   cmake -B build-lint -G Ninja -DCMAKE_CXX_COMPILER="$compiler" \
     -DCMAKE_EXPORT_COMPILE_COMMANDS=ON "${@:2}"
 }
@@ -55,14 +57,19 @@ objects() {
   sed -i s/first/other/ value.h
   has_hits 0 ninja -C build-lint
   prints other build-lint/small
+  # An edit during a build, after the header was precompiled.
+  sed -i s/other/later/ value.h
+  refuses 'has been modified' env -C build-lint sh -c \
+    "$(ninja -C build-lint -t commands -s CMakeFiles/small.dir/main.cc.o)"
 }
 
 findings() {
   local name hits=0 tidy=("$source_dir/tests/scripts/tidy_unit.sh" main.cc other.cc)
-  export TIDY_COMMAND=clang-tidy TIDY_FILTER=. TIDY_SETTINGS=first
+  export TIDY_COMMAND=$linter TIDY_FILTER=. TIDY_SETTINGS=first
   echo '{Checks: "-*,modernize-use-nullptr", WarningsAsErrors: "*"}' >.clang-tidy
   for name in four five; do
     enter_clone "$name" -DCMAKE_DISABLE_PRECOMPILE_HEADERS=ON
+    sed -i '1i #include <value.h>' main.cc
     printf '#ifdef WRONG\nint* wrong = 0;\n#endif\n' >other.cc
     has_hits "$((hits++))" "${tidy[@]}"
   done
