@@ -123,9 +123,6 @@ parley_add_library(parley_language parley/language
 parley_sanitize_unoptimized(parley_driver parley_management parley_host parley_emitters
   parley_replay parley_store_suite parley_language parley_traces parley_simulation parley_resp_port
   parley_opening)
-if(NOT PARLEY_SANITIZE_FULL)  # Its simulations would take hours.
-  parley_sanitize_unoptimized(parley_lang parley_lab parley_control)
-endif()
 
 # The command is two programs: `parley` has every verb, and `parley_node` those that a server needs.
 parley_take_sources(command_sources parley/server)

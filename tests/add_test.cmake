@@ -18,6 +18,7 @@ function(parley_add_command_test name label timeout)
   cmake_parse_arguments(PARSE_ARGV 3 test "" "" "COMMAND;NEEDS")
   if(label MATCHES "^(tidy|sim|explore|fuzz|templates)$")
     list(PREPEND test_COMMAND nice -n 5)
+    math(EXPR timeout "2 * ${timeout}")  # They may get less than half a core.
   endif()
   if(PARLEY_SANITIZE_FULL)
     math(EXPR timeout "10 * ${timeout}")
