@@ -254,7 +254,15 @@ TEST_F(EmbeddedNodeTest, AFailedDiskStopsTheNodeAndItsWriteIsNeverShown) {
 TEST_F(EmbeddedNodeTest, ConcurrentClientCallsAreAppliedOnceWhileNodesRestart) {
   deploy(3, served_tally);
   auto nodes = start_separately();
-  client::Client client{{.nodes = ports_, .timeout = long_time, .attempt_timeout = 5ms}};
+  // An attempt gets only the time that one call takes alone, so concurrent calls are repeated.
+  // With a fixed time, the repetitions would overload a slow build until the calls expire.
+  client::Client probe{{.nodes = ports_, .timeout = long_time}};
+  const auto began = std::chrono::steady_clock::now();
+  for (int i = 0; i < 10; ++i) ASSERT_EQ(probe.call("tally", "add", {"0"}).value, "0");
+  const auto one_call =
+      std::chrono::ceil<std::chrono::milliseconds>((std::chrono::steady_clock::now() - began) / 10);
+  RecordProperty("attempt_timeout_ms", static_cast<int>(one_call.count()));
+  client::Client client{{.nodes = ports_, .timeout = long_time, .attempt_timeout = one_call}};
   std::mutex mutex;
   std::multiset<std::string> results;
   const auto count = [&] {
@@ -265,7 +273,8 @@ TEST_F(EmbeddedNodeTest, ConcurrentClientCallsAreAppliedOnceWhileNodesRestart) {
     for (int i = 0; i < 100; ++i) {
       client.start({"tally", "add", {"1"}}, [&](const CallReply& reply) {
         const std::lock_guard lock{mutex};
-        results.insert(reply.value + reply.error);
+        EXPECT_EQ(reply.error, "");
+        results.insert(reply.value);
       });
     }
     ASSERT_TRUE(eventually([&] { return count() > 100 * round; }));
