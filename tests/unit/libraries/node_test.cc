@@ -254,13 +254,16 @@ TEST_F(EmbeddedNodeTest, AFailedDiskStopsTheNodeAndItsWriteIsNeverShown) {
 TEST_F(EmbeddedNodeTest, ConcurrentClientCallsAreAppliedOnceWhileNodesRestart) {
   deploy(3, served_tally);
   auto nodes = start_separately();
-  // An attempt gets only the time that one call takes alone, so concurrent calls are repeated.
+  // An attempt gets only the median time of one call alone, so concurrent calls are repeated.
   // With a fixed time, the repetitions would overload a slow build until the calls expire.
   client::Client probe{{.nodes = ports_, .timeout = long_time}};
-  const auto began = std::chrono::steady_clock::now();
-  for (int i = 0; i < 10; ++i) ASSERT_EQ(probe.call("tally", "add", {"0"}).value, "0");
-  const auto one_call =
-      std::chrono::ceil<std::chrono::milliseconds>((std::chrono::steady_clock::now() - began) / 10);
+  std::multiset<std::chrono::nanoseconds> times;
+  for (int i = 0; i < 11; ++i) {
+    const auto began = std::chrono::steady_clock::now();
+    ASSERT_EQ(probe.call("tally", "add", {"0"}).value, "0");
+    times.insert(std::chrono::steady_clock::now() - began);
+  }
+  const auto one_call = std::chrono::ceil<std::chrono::milliseconds>(*std::next(times.begin(), 5));
   RecordProperty("attempt_timeout_ms", static_cast<int>(one_call.count()));
   client::Client client{{.nodes = ports_, .timeout = long_time, .attempt_timeout = one_call}};
   std::mutex mutex;
