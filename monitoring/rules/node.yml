@@ -110,29 +110,35 @@ groups:
           ALERTS{job="parley", severity="critical", alertstate="firing", alertname=~"Parley.+", alertname!~"Parley(Unavailable|MemoryQuotaExceeded|MetricsAbsent)"},
           "cause", "$1 fires", "alertname", "(.*)")) unless on (job, deployment, namespace, service) instance:parley_condition:remedy{effect!="warning"}
         labels: { effect: degraded, remedy: "Follow the alert's runbook." }
+      # "healthy" needs this series from the same evaluation. The absence of causes would not
+      # suffice, because a rule that fails records none.
       # Each node names itself and the removed nodes in parley_node_removed. Targets are not counted,
       # because two may lead to one node, or one to another deployment.
-      - record: instance:parley_condition:cause
+      - record: job:parley_healthy:min
         expr: >-
-          group by (job, deployment, namespace, service) (up{job="parley"} unless (parley_ready == 1 and ignoring (exported_instance) parley_serves
+          min by (job, deployment, namespace, service) (parley_ready) == 1
+          unless on (job, deployment, namespace, service) (up == 0 or parley_condition{effect!="warning"} or parley_peer_reachable == 0
+          or ALERTS{job="parley", severity="critical", alertstate="firing", alertname=~"Parley.+", alertname!~"Parley(Unavailable|MemoryQuotaExceeded|MetricsAbsent)"}
+          or up{job="parley"} unless (parley_ready == 1 and ignoring (exported_instance) parley_serves
           and ignoring (deployment_name) parley_deployment_nodes and ignoring (principal) parley_node_removed)
           or time() - timestamp(up{job="parley"}) > 150
           or max by (job, deployment, namespace, service, exported_instance) (parley_serves) == 0
           or count by (job, deployment, namespace, service) (group by (job, deployment, namespace, service, principal) (parley_node_removed))
           < max by (job, deployment, namespace, service) (parley_deployment_nodes)
           or count by (job, deployment, namespace, service) (group by (job, deployment, namespace, service, deployment_name) (parley_deployment_nodes)) > 1)
-          unless on (job, deployment, namespace, service) instance:parley_condition:cause{effect=~"unavailable|unready|degraded"}
+      - record: instance:parley_condition:cause
+        expr: >-
+          group by (job, deployment, namespace, service) (up{job="parley"} or parley_ready) unless timestamp(job:parley_healthy:min) > time() - 1
+          unless on (job, deployment, namespace, service) instance:parley_condition:cause{effect!~"warning|unknown"}
         labels: { effect: unknown, cause: "Some nodes or objects do not report their state", remedy: "Run parley status. Scrape exactly the nodes of this deployment, and upgrade those older than 0.4.0." }
-      # The causes, with the worst of their effects as the label `state`. "healthy" also checks the
-      # scraped series, because a rule that fails records no cause.
+      # The causes, with the worst of their effects as the label `state`.
       - record: instance:parley_condition:verdict
         expr: >-
           label_replace(instance:parley_condition:cause and on (job, deployment, namespace, service) instance:parley_condition:cause{effect="unavailable"}, "state", "unavailable", "", "")
           or on (job, deployment, namespace, service) label_replace(instance:parley_condition:cause and on (job, deployment, namespace, service) instance:parley_condition:cause{effect=~"unready|degraded"}, "state", "degraded", "", "")
           or on (job, deployment, namespace, service) label_replace(instance:parley_condition:cause and on (job, deployment, namespace, service) instance:parley_condition:cause{effect!="warning"}, "state", "unknown", "", "")
-          or on (job, deployment, namespace, service) label_replace(instance:parley_condition:cause or on (job, deployment, namespace, service) min by (job, deployment, namespace, service) (parley_ready) == 1, "state", "healthy", "", "")
-          unless on (job, deployment, namespace, service) (up == 0 or parley_ready == 0 or parley_condition{effect!="warning"}
-          or instance:parley_condition:remedy{effect!="warning"})
+          or on (job, deployment, namespace, service) label_replace(instance:parley_condition:cause or on (job, deployment, namespace, service) job:parley_healthy:min, "state", "healthy", "", "")
+          and on (job, deployment, namespace, service) timestamp(job:parley_healthy:min) > time() - 1
       # The objects and programs of each node. They are remembered while it is down or unready.
       - record: instance:parley_hosted:last
         expr: >-

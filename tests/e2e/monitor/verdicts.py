@@ -1,6 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 """Checks the verdict of rules/node.yml with promtool. Each case is a deployment of one server."""
 import json
+import re
 import subprocess
 import sys
 import tempfile
@@ -100,13 +101,26 @@ def expectation(name: str, case: Case) -> dict[str, object]:
                             for cause in case.causes]}
 
 
-def run_promtool(series: list[dict[str, str]], expectations: list[dict[str, object]]) -> int:
+def run_promtool(series: list[dict[str, str]], expectations: list[dict[str, object]],
+                 rules: str) -> int:
     test = {"interval": "1m", "input_series": series, "promql_expr_test": expectations}
     order = [f"parley_node_{group}" for group in ("records", "conditions", "alerts")]
-    with tempfile.NamedTemporaryFile("w") as file:
-        json.dump({"rule_files": [str(RULES)], "group_eval_order": order, "tests": [test]}, file)
-        file.flush()
-        return subprocess.call(["promtool", "test", "rules", file.name])
+    with tempfile.TemporaryDirectory() as folder:
+        Path(folder, "rules.yml").write_text(rules)
+        Path(folder, "test.yml").write_text(
+            json.dumps({"rule_files": ["rules.yml"], "group_eval_order": order, "tests": [test]}))
+        return subprocess.call(["promtool", "test", "rules", "test.yml"], cwd=folder)
+
+
+def check_failing_rules(series: list[dict[str, str]], records: str, healthy: list[str]) -> int:
+    """Only these cases may be healthy while the rules that match `records` record nothing."""
+    rules, count = re.subn(f'(record: "?)({records})', r"\1failed:\2", RULES.read_text())
+    assert count > 0, records
+    verdicts = 'instance:parley_condition:verdict{job="parley",state="healthy"}'
+    return run_promtool(series, [{
+        "expr": f"group by (deployment) ({verdicts})", "eval_time": "4m",
+        "exp_samples": [{"labels": f'{{deployment="{name}"}}', "value": 1} for name in healthy],
+    }], rules)
 
 
 def main() -> int:
@@ -122,7 +136,12 @@ def main() -> int:
                     "values": values} for state, values in verdicts.items()]
         expectations.append({"expr": panel.replace("$job", str(job)), "eval_time": "4m",
                              "exp_samples": [{"labels": f'{{state="{shown}"}}', "value": 1}]})
-    return run_promtool(series, expectations)
+    healthy = [name for name, case in CASES.items() if case.state == "healthy"]
+    # Prometheus does not mark the last sample of a failing rule as stale.
+    last = {"series": 'job:parley_healthy:min{job="parley",deployment="healthy"}', "values": "1x3"}
+    return (run_promtool(series, expectations, RULES.read_text())
+            or check_failing_rules(series, "instance:parley_condition:(?:remedy|cause)", healthy)
+            or check_failing_rules([*series, last], "job:parley_healthy:min", []))
 
 
 if __name__ == "__main__":
