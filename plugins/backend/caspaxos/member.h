@@ -221,6 +221,7 @@ class Member {
   void end_role(Entry& at, Proposer& proposer, Effects& effects);
   void yield_to(Entry& at, Ballot later, Effects& effects);
   void refuse_waiting(Proposer& proposer, OutcomeKind kind, Effects& effects);
+  Duration transfer_time(const Proposer& proposer) const;
   void start_timer(Proposer& proposer, Effects& effects);
   void stop_timer(Proposer& proposer, Effects& effects);
   Proposer& add_proposer(const Partition& partition);

@@ -10,6 +10,10 @@
 namespace parley::caspaxos {
 namespace {
 
+constexpr std::size_t transfer_unit_size = 16 << 10;
+constexpr Duration transfer_unit_time = 40ms;
+constexpr Duration transfer_time_max = 10s;
+
 SharedBytes encode_voters(const PrincipalSet& voters) {
   Bytes bytes;
   Writer{bytes}.principals(voters);
@@ -276,11 +280,28 @@ void Member::on_timer(TimerId timer, Effects& effects) {
   end_role(at, proposer, effects);
 }
 
+/// A round with a large value shares the links with the other rounds. If it timed out while it was
+/// only slow, its retry would send the value again and delay them further.
+Duration Member::transfer_time(const Proposer& proposer) const {
+  const auto time_of = [](const Role& role) {
+    std::size_t size = 0;
+    if (const auto* preparing = std::get_if<Preparing>(&role); preparing && preparing->base)
+      size = preparing->base->value.size();
+    if (const auto* accepting = std::get_if<Accepting>(&role); accepting && accepting->proposal)
+      size = accepting->proposal->size();
+    return transfer_unit_time * static_cast<Duration::rep>(size / transfer_unit_size);
+  };
+  if (time_of(proposer.role) == Duration{}) return {};
+  Duration total{};
+  for (const auto& [partition, each] : proposers_) total += time_of(each.role);
+  return std::min(total, transfer_time_max);
+}
+
 void Member::start_timer(Proposer& proposer, Effects& effects) {
   proposer.timed = true;
+  const Duration timeout = options_.call_timeout + transfer_time(proposer);
   // Spread over half the time again, so that two proposers do not time out together for ever.
-  effects.push_back(SetTimer{proposer.timer, options_.call_timeout,
-                             options_.call_timeout + options_.call_timeout / 2});
+  effects.push_back(SetTimer{proposer.timer, timeout, timeout + timeout / 2});
 }
 
 void Member::stop_timer(Proposer& proposer, Effects& effects) {

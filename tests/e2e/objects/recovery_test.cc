@@ -245,8 +245,7 @@ TEST(ScrubTest, RunningNodesRewriteTheirDamagedStores) {
 }
 
 TEST(ExportTest, AnImportIntoRegistersReplacesKeysOfEveryKind) {
-  // A busy machine needs more than the default timeout for a round with the large register.
-  Cluster cluster{"journal", R"({ use = "caspaxos", call_timeout = "10s" })"};
+  Cluster cluster{"journal", "caspaxos"};
   cluster.start_all();
   cluster.ask("r1", {"HSET", "hash", "f", "v"});
   cluster.ask("r1", {"PARLEY.DB", "3", "SET", "hash", "other", "EX", "9999"});

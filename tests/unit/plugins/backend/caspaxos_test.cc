@@ -212,6 +212,34 @@ TEST(CasPaxosTest, WithoutOneRoundTripEveryPullAsks) {
   EXPECT_TRUE(member.published<Prepare>());
 }
 
+TEST(CasPaxosTest, TheTimeoutOfALargeRoundGrowsWithTheValuesInFlight) {
+  Member member{p0, {}, {.call_timeout = 500ms, .one_round_trip = false}};
+  const auto timeout = [&] {
+    Duration longest{};
+    for (const Effect& effect : member.effects()) {
+      if (const auto* timer = std::get_if<SetTimer>(&effect))
+        longest = std::max(longest, timer->min);
+    }
+    return longest;
+  };
+  const auto push = [&](const std::string& key, const std::string& value) {
+    const RequestId pulled = member.pull(key);
+    member.hears(p1, Promise{key, member.published<Prepare>()->ballot, {}});
+    const Branch branch = member.outcome(pulled)->branch;
+    member.invoke(branch, "set " + key + ' ' + value);
+    member.push(branch);
+    return timeout();
+  };
+  const std::string large(200 << 10, 'x');  // A vote holds it twice: in the state and the method.
+  member.commit("stored", "set stored " + large);
+  member.pull("stored");
+  EXPECT_EQ(timeout(), 1500ms);
+  EXPECT_EQ(push("large", large), 2500ms);
+  EXPECT_EQ(push("small", "x"), 500ms);
+  for (int key = 0; key < 9; ++key) push(std::to_string(key), large);
+  EXPECT_EQ(timeout(), 10500ms);
+}
+
 TEST(CasPaxosTest, APromiseToAnotherEndsWhatWasPromisedWithVotes) {
   Member member{p0};
   member.commit("k", "set k 1");
