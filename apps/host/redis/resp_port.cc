@@ -280,6 +280,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
       refused_at_ = SteadyClock::now();
       return Descriptor{parts_.loop, fd, [] {}, [] {}}.close();
     }
+    if (connections_.empty()) follow_stored_data();  // A client may precede the first timer.
     tune_link(fd);
     metrics_.count_client();
     const auto made = std::make_shared<Connection>(parts_.loop, fd, *this, facts_, *this,
