@@ -30,36 +30,44 @@ groups:
   - name: parley_node_conditions
     interval: 5s  # At Prometheus's default, the verdict would be a minute old.
     rules:
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="not_running"}', labels: { cause: "Starting or stopping", remedy: "Wait until the node has started, or start it again." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="store_waiting"}', labels: { cause: "The store lacks disk space or file descriptors", remedy: "Free disk space or raise the limit on open files. Keep the store's files." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="history_conflict"}', labels: { cause: "The data may conflict with a peer's", remedy: "This node may hold the only copy of some writes, so do not replace it. If this lasts, stop the clients, copy every data directory and follow the node's log." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="no_data"}', labels: { cause: "No data", remedy: "If the cluster has run before, first check that every node's disk is mounted, and start the nodes that have data. If it is new, follow the stated reason." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="suspended"}', labels: { cause: "Suspended", remedy: "Keep the node's directory, and follow the stated reason and the node's log." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="unconfirmed"}', labels: { cause: "Waiting for peers to confirm the data", remedy: "Start the other members, or repair the network." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="recovering"}', labels: { cause: "Recovering lost data", remedy: "Start all members, and stop none until the node has recovered. If a majority has lost its data, recovery cannot finish; see docs/runbooks/backup-restore.md." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="data_lost"}', labels: { cause: "Lost data cannot be restored", remedy: "Keep the node's directory, and follow the steps in its log." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="disk_stalled"}', labels: { cause: "The disk has stalled", remedy: "Check the disk, and move other load away from it." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="no_quorum"}', labels: { cause: "No quorum", remedy: "Start the members that are down, or repair the network. A member that runs states its own reason." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="no_progress"}', labels: { cause: "No progress", remedy: "If this lasts, check the members' disks, links and logs, and that a Byzantine backend has a running gateway." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="far_behind"}', labels: { cause: "Far behind the leader", remedy: "Unless the lag falls, repair the node's disk or link, or write less." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="outside_hierarchy"}', labels: { cause: "Not a full member of the hierarchy", remedy: "Check that the Oracle has a quorum and that this node reaches it; see docs/operating/hierarchy-faults.md." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="store_damaged"}', labels: { cause: "The store is damaged", remedy: "The node's log says what the repair waits for. Export the data before any restart." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="revision_refused"}', labels: { cause: "The revision cannot run", remedy: "Give the node what its log asks for, or cancel the change." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="disk_full"}', labels: { cause: "Writes are refused for lack of disk space", remedy: "Enlarge the disk, or delete keys or other programs' files. Keep the store's files." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="replicas_differ"}', labels: { cause: "The replicas differ", remedy: "Keep every data directory, and follow docs/operating/comparison.md." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="entries_conflict"}', labels: { cause: "Committed entries contradict a peer's", remedy: "Stop the clients, copy every data directory, and follow \"Conflicting histories\" in docs/operating/recovery.md." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="frozen"}', labels: { cause: "Frozen for an upgrade", remedy: "Finish or undo the upgrade as docs/plugins/changing.md describes." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="certificate_expired"}', labels: { cause: "A certificate has expired", remedy: "Renew the certificate, and reload the node." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="certificate_expiring"}', labels: { cause: "A certificate has less than 21 days left", remedy: "Renew the certificate, and reload the node." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="quota_full"}', labels: { cause: "Writes are refused at the memory quota", remedy: "Delete keys, or raise [resp] memory_quota." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="quota_near"}', labels: { cause: "Over 90 percent of the memory quota is used", remedy: "Delete keys, or raise [resp] memory_quota." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="member_missing"}', labels: { cause: "A member is missing", remedy: "Bring the missing member back before you stop another. If it runs, follow its own reason. Replace it only if its disk is lost. If a change was abandoned, apply the file again." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="change_unfinished"}', labels: { cause: "A change is unfinished", remedy: "While the change runs, keep every node running. If it was abandoned, apply a corrected file." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="snapshots_differ"}', labels: { cause: "The snapshots differ", remedy: "Check that the plugin is deterministic; see docs/operating/comparison.md." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="backup_late"}', labels: { cause: "The backup is overdue", remedy: "Check the backup's disk and the node's log." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="clients_refused"}', labels: { cause: "New clients are refused", remedy: "Close idle connections, or raise [resp] clients_max and the limit on open files." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="plugin_not_applied"}', labels: { cause: "A changed plugin awaits an apply", remedy: "Run parley plan and parley apply, or put the running build back into the plugin folder." } }
-      - { record: "instance:parley_condition:remedy", expr: 'parley_condition{condition="builds_differ"}', labels: { cause: "The builds of a plugin differ", remedy: "Copy one build of the plugin to every host, and run parley apply. If the object has no quorum, first follow the log of a node." } }
+      # A stopping Prometheus marks no series stale, so queries return its last samples for five
+      # minutes. Each rule with the empty label `leftover` records such series once more, after which
+      # Prometheus does mark them.
+      - record: job:parley_rules:running_since
+        expr: max(last_over_time(job:parley_rules:running_since[20s])) or vector(time())
+      - record: instance:parley_condition:current
+        expr: parley_condition unless timestamp(parley_condition) < ignoring (condition, effect, exported_instance) group_left timestamp(up offset 10s)
+      - { record: "instance:parley_condition:current", expr: '0 * (instance:parley_condition:current > 0 unless last_over_time(instance:parley_condition:current[20s]))', labels: { leftover: "" } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="not_running"}', labels: { cause: "Starting or stopping", remedy: "Wait until the node has started, or start it again." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="store_waiting"}', labels: { cause: "The store lacks disk space or file descriptors", remedy: "Free disk space or raise the limit on open files. Keep the store's files." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="history_conflict"}', labels: { cause: "The data may conflict with a peer's", remedy: "This node may hold the only copy of some writes, so do not replace it. If this lasts, stop the clients, copy every data directory and follow the node's log." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="no_data"}', labels: { cause: "No data", remedy: "If the cluster has run before, first check that every node's disk is mounted, and start the nodes that have data. If it is new, follow the stated reason." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="suspended"}', labels: { cause: "Suspended", remedy: "Keep the node's directory, and follow the stated reason and the node's log." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="unconfirmed"}', labels: { cause: "Waiting for peers to confirm the data", remedy: "Start the other members, or repair the network." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="recovering"}', labels: { cause: "Recovering lost data", remedy: "Start all members, and stop none until the node has recovered. If a majority has lost its data, recovery cannot finish; see docs/runbooks/backup-restore.md." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="data_lost"}', labels: { cause: "Lost data cannot be restored", remedy: "Keep the node's directory, and follow the steps in its log." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="disk_stalled"}', labels: { cause: "The disk has stalled", remedy: "Check the disk, and move other load away from it." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="no_quorum"}', labels: { cause: "No quorum", remedy: "Start the members that are down, or repair the network. A member that runs states its own reason." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="no_progress"}', labels: { cause: "No progress", remedy: "If this lasts, check the members' disks, links and logs, and that a Byzantine backend has a running gateway." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="far_behind"}', labels: { cause: "Far behind the leader", remedy: "Unless the lag falls, repair the node's disk or link, or write less." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="outside_hierarchy"}', labels: { cause: "Not a full member of the hierarchy", remedy: "Check that the Oracle has a quorum and that this node reaches it; see docs/operating/hierarchy-faults.md." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="store_damaged"}', labels: { cause: "The store is damaged", remedy: "The node's log says what the repair waits for. Export the data before any restart." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="revision_refused"}', labels: { cause: "The revision cannot run", remedy: "Give the node what its log asks for, or cancel the change." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="disk_full"}', labels: { cause: "Writes are refused for lack of disk space", remedy: "Enlarge the disk, or delete keys or other programs' files. Keep the store's files." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="replicas_differ"}', labels: { cause: "The replicas differ", remedy: "Keep every data directory, and follow docs/operating/comparison.md." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="entries_conflict"}', labels: { cause: "Committed entries contradict a peer's", remedy: "Stop the clients, copy every data directory, and follow \"Conflicting histories\" in docs/operating/recovery.md." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="frozen"}', labels: { cause: "Frozen for an upgrade", remedy: "Finish or undo the upgrade as docs/plugins/changing.md describes." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="certificate_expired"}', labels: { cause: "A certificate has expired", remedy: "Renew the certificate, and reload the node." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="certificate_expiring"}', labels: { cause: "A certificate has less than 21 days left", remedy: "Renew the certificate, and reload the node." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="quota_full"}', labels: { cause: "Writes are refused at the memory quota", remedy: "Delete keys, or raise [resp] memory_quota." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="quota_near"}', labels: { cause: "Over 90 percent of the memory quota is used", remedy: "Delete keys, or raise [resp] memory_quota." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="member_missing"}', labels: { cause: "A member is missing", remedy: "Bring the missing member back before you stop another. If it runs, follow its own reason. Replace it only if its disk is lost. If a change was abandoned, apply the file again." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="change_unfinished"}', labels: { cause: "A change is unfinished", remedy: "While the change runs, keep every node running. If it was abandoned, apply a corrected file." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="snapshots_differ"}', labels: { cause: "The snapshots differ", remedy: "Check that the plugin is deterministic; see docs/operating/comparison.md." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="backup_late"}', labels: { cause: "The backup is overdue", remedy: "Check the backup's disk and the node's log." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="clients_refused"}', labels: { cause: "New clients are refused", remedy: "Close idle connections, or raise [resp] clients_max and the limit on open files." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="plugin_not_applied"}', labels: { cause: "A changed plugin awaits an apply", remedy: "Run parley plan and parley apply, or put the running build back into the plugin folder." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="builds_differ"}', labels: { cause: "The builds of a plugin differ", remedy: "Copy one build of the plugin to every host, and run parley apply. If the object has no quorum, first follow the log of a node." } }
       # No node exports these conditions. While all targets are ready, a node that is not scraped may
       # serve an object. So may a ready node of 0.3.0, which lacks parley_serves. If a node fails while
       # Prometheus is stopped, its samples are never marked stale, so `up` must rule them out.
@@ -81,33 +89,34 @@ groups:
           unless on (job, deployment, namespace, service, instance) up)
         labels: { condition: "node_silent", effect: degraded, cause: "No answer", remedy: "Start the node or repair the network. If it is lost for good, follow docs/runbooks/replace-node.md." }
       - record: instance:parley_condition:remedy
-        expr: 1 - (parley_ready == 0) unless on (job, deployment, namespace, service, instance) parley_condition{effect="unready"}
+        expr: 1 - (parley_ready == 0) unless on (job, deployment, namespace, service, instance) instance:parley_condition:current{effect="unready"}
         labels: { condition: "node_unready", effect: degraded, cause: "Not ready", remedy: "Read the node's reason and its log." }
       - record: instance:parley_condition:remedy
-        expr: max by (job, deployment, namespace, service, instance) (ALERTS{alertname="ParleyLinkCut"})
+        expr: max by (job, deployment, namespace, service, instance) (ALERTS{alertname="ParleyLinkCut"} and last_over_time(ALERTS[20s]))
         labels: { condition: "link_cut", effect: degraded, cause: "No link to a peer", remedy: "Check the network, the firewalls and the keys of both nodes." }
       - record: instance:parley_condition:remedy
-        expr: max by (job, deployment, namespace, service) (ALERTS{alertname="ParleyConfigurationDiffers"})
-        labels: { condition: "files_differ", effect: warning, cause: "The deployment files differ", remedy: "Give every host the current file, and reload." }
+        expr: max by (job, deployment, namespace, service) (ALERTS{alertname="ParleyConfigurationDiffers"} and last_over_time(ALERTS[20s]))
+        labels: { condition: "files_differ", effect: warning, cause: "The deployment files differ", remedy: "Give every host the current file, with its own directories, and reload." }
       - record: instance:parley_condition:remedy
         expr: sgn(count by (job, deployment, namespace, service) (count by (job, deployment, namespace, service, version) (parley_build_info)) > 1)
         labels: { condition: "versions_differ", effect: warning, cause: "The releases differ", remedy: "Finish the upgrade, one node at a time." }
+      - { record: "instance:parley_condition:remedy", expr: '0 * (instance:parley_condition:remedy > 0 unless last_over_time(instance:parley_condition:remedy[20s]))', labels: { leftover: "" } }
 
       # The conditions without those that another one explains. A full disk is reported by every
       # replica. Some critical alerts have no condition, but rule out the verdict "healthy".
       - record: instance:parley_condition:cause
         expr: >-
           max by (job, deployment, namespace, service, instance, exported_instance, condition, effect, cause, remedy) (
-          (instance:parley_condition:remedy or ignoring (cause, remedy) parley_condition)
+          (instance:parley_condition:remedy or ignoring (cause, remedy) instance:parley_condition:current)
           unless (instance:parley_condition:remedy{condition=~"no_quorum|no_progress|unconfirmed|member_missing"} and on (job, deployment, namespace, service)
           instance:parley_condition:remedy{condition=~"node_silent|link_cut|disk_stalled|store_waiting"})
-          unless (instance:parley_condition:remedy{condition="quota_near"} and ignoring (instance, condition, effect, cause, remedy) parley_condition{condition="quota_full"})
+          unless (instance:parley_condition:remedy{condition="quota_near"} and ignoring (instance, condition, effect, cause, remedy) instance:parley_condition:current{condition="quota_full"})
           unless (instance:parley_condition:remedy{condition="disk_full"} and on (job, deployment, namespace, service, instance) parley_disk_full == 0
           and on (job, deployment, namespace, service) parley_disk_full == 1))
       - record: instance:parley_condition:cause
         expr: >-
           max by (job, deployment, namespace, service, instance, cause) (label_replace(
-          ALERTS{job="parley", severity="critical", alertstate="firing", alertname=~"Parley.+", alertname!~"Parley(Unavailable|MemoryQuotaExceeded|MetricsAbsent)"},
+          ALERTS{job="parley", severity="critical", alertstate="firing", alertname=~"Parley.+", alertname!~"Parley(Unavailable|MemoryQuotaExceeded|MetricsAbsent)"} and last_over_time(ALERTS[20s]),
           "cause", "$1 fires", "alertname", "(.*)")) unless on (job, deployment, namespace, service) instance:parley_condition:remedy{effect!="warning"}
         labels: { effect: degraded, remedy: "Follow the alert's runbook." }
       # "healthy" needs this series from the same evaluation. The absence of causes would not
@@ -117,11 +126,12 @@ groups:
       - record: job:parley_healthy:min
         expr: >-
           min by (job, deployment, namespace, service) (parley_ready) == 1
-          unless on (job, deployment, namespace, service) (up == 0 or parley_condition{effect!="warning"} or parley_peer_reachable == 0
-          or ALERTS{job="parley", severity="critical", alertstate="firing", alertname=~"Parley.+", alertname!~"Parley(Unavailable|MemoryQuotaExceeded|MetricsAbsent)"}
+          unless on (job, deployment, namespace, service) (up == 0 or parley_peer_reachable == 0
+          or parley_condition{effect!="warning"} unless timestamp(parley_condition) < ignoring (condition, effect, exported_instance) group_left timestamp(up offset 10s)
+          or ALERTS{job="parley", severity="critical", alertstate="firing", alertname=~"Parley.+", alertname!~"Parley(Unavailable|MemoryQuotaExceeded|MetricsAbsent)"} and last_over_time(ALERTS[20s])
           or up{job="parley"} unless (parley_ready == 1 and ignoring (exported_instance) parley_serves
           and ignoring (deployment_name) parley_deployment_nodes and ignoring (principal) parley_node_removed)
-          or time() - timestamp(up{job="parley"}) > 150
+          or time() - timestamp(up{job="parley"}) > 150 or up unless timestamp(up) >= scalar(max(job:parley_rules:running_since))
           or max by (job, deployment, namespace, service, exported_instance) (parley_serves) == 0
           or count by (job, deployment, namespace, service) (group by (job, deployment, namespace, service, principal) (parley_node_removed))
           < max by (job, deployment, namespace, service) (parley_deployment_nodes)
@@ -131,6 +141,7 @@ groups:
           group by (job, deployment, namespace, service) (up{job="parley"} or parley_ready) unless timestamp(job:parley_healthy:min) > time() - 1
           unless on (job, deployment, namespace, service) instance:parley_condition:cause{effect!~"warning|unknown"}
         labels: { effect: unknown, cause: "Some nodes or objects do not report their state", remedy: "Run parley status. Scrape exactly the nodes of this deployment, and upgrade those older than 0.4.0." }
+      - { record: "instance:parley_condition:cause", expr: '0 * (instance:parley_condition:cause > 0 unless last_over_time(instance:parley_condition:cause[20s]))', labels: { leftover: "" } }
       # The causes, with the worst of their effects as the label `state`.
       - record: instance:parley_condition:verdict
         expr: >-
@@ -143,7 +154,7 @@ groups:
       - record: instance:parley_hosted:last
         expr: >-
           group by (job, deployment, namespace, service, instance, exported_instance) (
-          parley_has_quorum or parley_serves == 1 or parley_condition{effect="unready", exported_instance!=""}
+          parley_has_quorum or parley_serves == 1 or instance:parley_condition:current{effect="unready", exported_instance!=""}
           or instance:parley_hosted:last and on (job, deployment, namespace, service, instance) (up unless parley_ready == 1))
       # Rates still include an outage for five minutes, but must not notify once it is over.
       - record: instance:parley_outage:ended
@@ -184,7 +195,7 @@ groups:
 
       - alert: ParleyNodeNotReady
         expr: >-
-          max without (condition, effect, exported_instance) (parley_condition{effect="unready"})
+          max without (condition, effect, exported_instance) (instance:parley_condition:current{effect="unready"})
           or parley_ready == 0
         for: 1m
         labels: { severity: critical }
@@ -200,7 +211,7 @@ groups:
       # A backend written in .mommie has a quorum and no leader until the first call.
       - alert: ParleyNoLeader
         expr: >-
-          max without (condition, effect) (parley_condition{condition=~"no_quorum|no_progress"}) and parley_has_leader == 0
+          max without (condition, effect) (instance:parley_condition:current{condition=~"no_quorum|no_progress"}) and parley_has_leader == 0
           or parley_has_leader == 0 and parley_has_quorum == 0
         for: 1m
         labels: { severity: critical }
@@ -211,7 +222,7 @@ groups:
 
       - alert: ParleyNoQuorum
         expr: >-
-          max without (condition, effect) (parley_condition{condition=~"no_quorum|no_progress"}) unless parley_has_leader
+          max without (condition, effect) (instance:parley_condition:current{condition=~"no_quorum|no_progress"}) unless parley_has_leader
           or parley_has_quorum == 0 unless parley_has_leader
         for: 1m
         labels: { severity: critical }
@@ -222,7 +233,7 @@ groups:
 
       - alert: ParleyObjectSuspended
         expr: >-
-          max without (condition, effect) (parley_condition{condition="suspended"})
+          max without (condition, effect) (instance:parley_condition:current{condition="suspended"})
           or parley_suspended == 1
         for: 1m
         labels: { severity: critical }
@@ -233,7 +244,7 @@ groups:
 
       - alert: ParleyObjectFrozen
         expr: >-
-          max without (condition, effect) (parley_condition{condition="frozen"})
+          max without (condition, effect) (instance:parley_condition:current{condition="frozen"})
           or parley_frozen == 1
         for: 15m
         labels: { severity: warning }
@@ -245,7 +256,7 @@ groups:
       # The second part also finds a member that is down, cut off or recovering, but was not removed.
       - alert: ParleyTooFewMembers
         expr: >-
-          max by (job, deployment, namespace, service, exported_instance) (parley_condition{condition="member_missing"})
+          max by (job, deployment, namespace, service, exported_instance) (instance:parley_condition:current{condition="member_missing"})
           or max by (job, deployment, namespace, service, exported_instance) (parley_members_available)
           < max by (job, deployment, namespace, service, exported_instance) (parley_members_expected)
         for: 2m
@@ -265,7 +276,7 @@ groups:
 
       - alert: ParleyNodeRecovering
         expr: >-
-          max without (condition, effect) (parley_condition{condition="recovering"})
+          max without (condition, effect) (instance:parley_condition:current{condition="recovering"})
           or parley_recovering == 1
         for: 30s
         labels: { severity: warning }
@@ -302,7 +313,7 @@ groups:
 
       - alert: ParleyHistoryConflict
         expr: >-
-          max without (condition, effect) (parley_condition{condition="entries_conflict"})
+          max without (condition, effect) (instance:parley_condition:current{condition="entries_conflict"})
           or parley_history_conflict == 1
         labels: { severity: critical }
         annotations:
@@ -312,7 +323,7 @@ groups:
 
       - alert: ParleyReplicasDiffer
         expr: >-
-          label_replace(max without (condition, effect, exported_instance) (label_replace(parley_condition{condition="replicas_differ"}, "object", "$1", "exported_instance", "(.*)")), "outcome", "different", "", "")
+          label_replace(max without (condition, effect, exported_instance) (label_replace(instance:parley_condition:current{condition="replicas_differ"}, "object", "$1", "exported_instance", "(.*)")), "outcome", "different", "", "")
           or parley_state_comparison{outcome="different"} == 1
         labels: { severity: critical }
         annotations:
@@ -340,7 +351,7 @@ groups:
       - alert: ParleySnapshotsDiffer
         expr: >-
           label_replace(max without (condition, effect, exported_instance) (label_replace(
-          parley_condition{condition="snapshots_differ"} unless ignoring (condition, effect) parley_condition{condition="replicas_differ"}, "object", "$1", "exported_instance", "(.*)")), "outcome", "suspect", "", "")
+          instance:parley_condition:current{condition="snapshots_differ"} unless ignoring (condition, effect) instance:parley_condition:current{condition="replicas_differ"}, "object", "$1", "exported_instance", "(.*)")), "outcome", "suspect", "", "")
           or parley_state_comparison{outcome="suspect"} == 1
         labels: { severity: warning }
         annotations:
@@ -350,7 +361,7 @@ groups:
 
       - alert: ParleyMemoryQuotaNear
         expr: >-
-          max without (condition, effect, exported_instance) (label_replace(parley_condition{condition="quota_near"}, "object", "$1", "exported_instance", "(.*)"))
+          max without (condition, effect, exported_instance) (label_replace(instance:parley_condition:current{condition="quota_near"}, "object", "$1", "exported_instance", "(.*)"))
           or parley_kv_memory_used_bytes / (parley_kv_memory_quota_bytes > 0) > 0.9
         for: 1m
         labels: { severity: warning }
@@ -361,7 +372,7 @@ groups:
 
       - alert: ParleyMemoryQuotaExceeded
         expr: >-
-          max without (condition, effect, exported_instance) (parley_condition{condition="quota_full"})
+          max without (condition, effect, exported_instance) (instance:parley_condition:current{condition="quota_full"})
           or increase(parley_kv_oom_total[10m]) > 0
         labels: { severity: critical }
         annotations:
@@ -393,7 +404,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "the nodes of {{ $labels.job }} run {{ $value }} different deployments"
-          description: "Compare parley_config_hash_info. Give every host the current file, and reload."
+          description: "Compare parley_config_hash_info. Give every host the current file, with its own directories, and reload."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleyconfigurationdiffers"
 
       - alert: ParleyReloadRefused
@@ -420,7 +431,7 @@ groups:
 
       - alert: ParleyRevisionRefused
         expr: >-
-          max without (condition, effect) (parley_condition{condition="revision_refused"})
+          max without (condition, effect) (instance:parley_condition:current{condition="revision_refused"})
           or parley_apply_refused == 1
         for: 5m
         labels: { severity: warning }
@@ -614,7 +625,7 @@ groups:
       # Every component is outside for a moment after its start.
       - alert: ParleyComponentOutside
         expr: >-
-          max without (condition, effect) (parley_condition{condition="outside_hierarchy"} and parley_condition offset 1m)
+          max without (condition, effect) (instance:parley_condition:current{condition="outside_hierarchy"} and instance:parley_condition:current offset 1m)
           or increase(parley_properties_not_admitted_total[15m]) > 0
           or increase(parley_properties_stranger_total[15m]) > 0
           or increase(parley_properties_lags_total[15m]) > 0
@@ -635,7 +646,7 @@ groups:
 
       - alert: ParleyBackupStale
         expr: >-
-          max without (condition, effect, exported_instance) (label_replace(parley_condition{condition="backup_late"}, "object", "$1", "exported_instance", "(.*)"))
+          max without (condition, effect, exported_instance) (label_replace(instance:parley_condition:current{condition="backup_late"}, "object", "$1", "exported_instance", "(.*)"))
           or parley_backup_age_seconds > parley_backup_interval_seconds + 300
         labels: { severity: warning }
         annotations:
@@ -675,11 +686,11 @@ groups:
       - record: instance:parley_node:failed
         expr: >-
           group by (job, deployment, namespace, service, instance)
-          (up{job="parley"} == 0 or parley_condition{effect="unready", exported_instance=""})
+          (up{job="parley"} == 0 or instance:parley_condition:current{effect="unready", exported_instance=""})
       - record: instance:parley_replica:failed
         expr: >-
           group by (job, deployment, namespace, service, instance, exported_instance) (
-          parley_condition{effect="unready", exported_instance!=""} or parley_has_quorum == 0
+          instance:parley_condition:current{effect="unready", exported_instance!=""} or parley_has_quorum == 0
           or instance:parley_hosted:last and on (job, deployment, namespace, service, instance) instance:parley_node:failed)
       # The hosts that had failed when an outage began. A later failure is a new incident.
       - record: instance:parley_outage:cause
@@ -698,7 +709,7 @@ groups:
       - record: instance:parley_incident:scope
         expr: >-
           group by (job, deployment, namespace, service, instance) (instance:parley_outage:cause and instance:parley_replica:explained
-          or parley_condition{condition="history_conflict", exported_instance=""} and on (job, deployment, namespace, service, instance) ALERTS{alertname="ParleyHistoryConflict"}
+          or instance:parley_condition:current{condition="history_conflict", exported_instance=""} and on (job, deployment, namespace, service, instance) ALERTS{alertname="ParleyHistoryConflict"}
           or instance:parley_replica:explained unless on (job, deployment, namespace, service, instance)
           (instance:parley_node:failed or instance:parley_replica:failed{exported_instance!~".*#.*"} unless instance:parley_replica:explained))
         labels: { scope: node }
@@ -717,7 +728,7 @@ groups:
       # ParleyMemoryQuotaExceeded is about this object.
       - record: instance:parley_incident:scope
         expr: >-
-          group by (job, deployment, namespace, service, exported_instance) (last_over_time(parley_condition{condition="quota_full"}[10m])
+          group by (job, deployment, namespace, service, exported_instance) (last_over_time(instance:parley_condition:current{condition="quota_full"}[10m])
           and on (job, deployment, namespace, service, instance) ALERTS{alertname="ParleyMemoryQuotaExceeded"})
         labels: { scope: quota }
 

@@ -77,7 +77,7 @@ tests:
           - exp_labels: { severity: warning, job: parley }
             exp_annotations:
               summary: "the nodes of parley run 2 different deployments"
-              description: "Compare parley_config_hash_info. Give every host the current file, and reload."
+              description: "Compare parley_config_hash_info. Give every host the current file, with its own directories, and reload."
               runbook_url: "/user/runbooks/alerts-links.html#parleyconfigurationdiffers"
 
   - name: the leader's figure decides whether a follower is behind, not the skew of the scrapes

@@ -79,7 +79,7 @@ constexpr ConditionRule rules_by_kind[] = {
      "Copy one build of the plugin to every host, and run parley apply. If the object has no "
      "quorum, first follow the log of a node."},
     {ConditionKind::FilesDiffer, "files_differ", ConditionEffect::Warning,
-     "Give every host the current file, and reload."},
+     "Give every host the current file, with its own directories, and reload."},
     {ConditionKind::VersionsDiffer, "versions_differ", ConditionEffect::Warning,
      "Finish the upgrade, one node at a time."},
     {ConditionKind::QuotaNear, "quota_near", ConditionEffect::Warning,

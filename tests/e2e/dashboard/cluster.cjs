@@ -109,8 +109,8 @@ class Cluster {
   async ownPrometheus(file) {
     const config = file ?? `${await this.monitoringFiles()}/prometheus.yml`;
     const address = `127.0.0.1:${(await freePorts(1))[0]}`;
-    this.spawn('prometheus', [`--config.file=${config}`, `--storage.tsdb.path=${config}.data`,
-      `--web.listen-address=${address}`]);
+    this.processes.set('prometheus', this.spawn('prometheus', [`--config.file=${config}`,
+      `--storage.tsdb.path=${config}.data`, `--web.listen-address=${address}`]));
     return `http://${address}`;
   }
 

@@ -162,6 +162,38 @@ async function startDeployments(context) {
   return { store, programs, load };
 }
 
+test('a restarted Prometheus does not repeat its earlier verdict', async (context) => {
+  const store = await Cluster.create(context, 'kv.toml');
+  for (const node of replicas) store.start(node);
+  let server = await store.ownPrometheus();
+  const verdict = 'instance:parley_condition:verdict';
+  /** @param {string} expr */
+  const holds = (expr) => eventually(async () =>
+    assert.notDeepEqual(await query(server, `last_over_time(${expr}[10s])`), [], expr));
+  /** Returns the time of the restart in seconds. @param {(node: string) => void} change */
+  const restartAround = async (change) => {
+    store.signal('prometheus', 'SIGTERM');
+    await sleep(5000);
+    for (const node of replicas.slice(1)) change(node);
+    await sleep(25_000);
+    server = await store.ownPrometheus();
+    return Date.now() / 1000;
+  };
+
+  await holds(`${verdict}{state="healthy"}`);
+  const first = await restartAround((node) => store.signal(node, 'SIGKILL'));
+  await holds('ALERTS{alertname="ParleyUnavailable", alertstate="firing"}');
+  assert.deepEqual(await query(server,
+    `max_over_time(timestamp(${verdict}{state="healthy"})[10m:1s]) > ${first}`), []);
+
+  await restartAround((node) => store.start(node));
+  await holds(`${verdict}{state="healthy"}`);
+  await eventually(async () => assert.deepEqual(
+    await query(server, 'last_over_time(ALERTS{severity="critical"}[10s])'), []));
+  // The verdict and the alerts have not waited for the old samples to expire.
+  assert.notDeepEqual(await query(server, 'parley_condition{condition="no_quorum"}'), []);
+});
+
 test('each incident has its verdict and one notification, and breaks no panel', async (context) => {
   const { store, programs, load } = await startDeployments(context);
   context.after(() => clearInterval(load));

@@ -51,6 +51,12 @@ FULL = READY + condition("disk_full", "degraded")
 MISSES_R2 = READY + gauge("peer_reachable", 0, 'peer="r2"')
 OLD = UP + gauge("ready", 1) + gauge("has_quorum", 1, KV)
 FAILED_UNSEEN = [("up", "", "1 1 _ 0 0"), *before_restart(READY[1:])]
+EARLIER_OUTAGE = before_restart([
+    *condition("no_quorum", "unready"),
+    *((f"instance:parley_condition:{name}", 'condition="old",effect="unready"', "1x4")
+      for name in ("current", "remedy", "cause")),
+    *(("ALERTS", f'alertname="Parley{name}",alertstate="firing",severity="critical"', "1x4")
+      for name in ("NodeDown", "LinkCut", "ConfigurationDiffers"))])
 CASES = {
     "healthy": Case([READY, IDLE], "healthy", ["@"]),
     "warning": Case([READY + condition("quota_near", "warning")], "healthy", ["quota_near@r1"]),
@@ -84,12 +90,14 @@ CASES = {
     "removed node scraped instead": Case([REMOVED_R2, IDLE], "unknown", ["@"], unscraped=1),
     "new effect": Case([READY + condition("new", "new")], "unknown", ["new@r1"]),
     "old samples": Case([READY, before_restart(READY)], "unknown", ["@"]),
+    "recovered unseen": Case([READY + EARLIER_OUTAGE], "healthy", ["@"]),
+    "scraped a minute ago": Case([[("up", "", "1x3"), *READY[1:]]], "healthy", ["@"]),
     "quorum lost unseen": Case([ALONE, FAILED_UNSEEN],
                                "unavailable", ["not_served@", "node_silent@r2"]),
     "all failed unseen": Case([FAILED_UNSEEN], "unavailable", ["not_served@", "node_silent@r1"]),
 }
 # The recorded verdicts by state, and the state that the dashboard must show.
-RECORDED = [({"healthy": "1x4"}, "healthy"), ({"healthy": "1x2"}, "unknown"),
+RECORDED = [({"healthy": "1x4"}, "healthy"), ({"healthy": "1x3"}, "unknown"),
             ({"healthy": "1x3", "degraded": "_x4 1"}, "degraded")]
 
 
@@ -102,19 +110,21 @@ def expectation(name: str, case: Case) -> dict[str, object]:
 
 
 def run_promtool(series: list[dict[str, str]], expectations: list[dict[str, object]],
-                 rules: str) -> int:
+                 rules: str = RULES.read_text()) -> int:
     test = {"interval": "1m", "input_series": series, "promql_expr_test": expectations}
     order = [f"parley_node_{group}" for group in ("records", "conditions", "alerts")]
     with tempfile.TemporaryDirectory() as folder:
         Path(folder, "rules.yml").write_text(rules)
         Path(folder, "test.yml").write_text(
-            json.dumps({"rule_files": ["rules.yml"], "group_eval_order": order, "tests": [test]}))
+            json.dumps({"rule_files": ["rules.yml"], "evaluation_interval": "15s",
+                        "group_eval_order": order, "tests": [test]}))
         return subprocess.call(["promtool", "test", "rules", "test.yml"], cwd=folder)
 
 
-def check_failing_rules(series: list[dict[str, str]], records: str, healthy: list[str]) -> int:
+def check_without(series: list[dict[str, str]], records: str, healthy: list[str]) -> int:
     """Only these cases may be healthy while the rules that match `records` record nothing."""
-    rules, count = re.subn(f'(record: "?)({records})', r"\1failed:\2", RULES.read_text())
+    pattern = f'(record: "?)({records})(?!.*leftover)'
+    rules, count = re.subn(pattern, r"\1failed:\2", RULES.read_text())
     assert count > 0, records
     verdicts = 'instance:parley_condition:verdict{job="parley",state="healthy"}'
     return run_promtool(series, [{
@@ -139,9 +149,12 @@ def main() -> int:
     healthy = [name for name, case in CASES.items() if case.state == "healthy"]
     # Prometheus does not mark the last sample of a failing rule as stale.
     last = {"series": 'job:parley_healthy:min{job="parley",deployment="healthy"}', "values": "1x3"}
-    return (run_promtool(series, expectations, RULES.read_text())
-            or check_failing_rules(series, "instance:parley_condition:(?:remedy|cause)", healthy)
-            or check_failing_rules([*series, last], "job:parley_healthy:min", []))
+    restart = {"series": "job:parley_rules:running_since", "values": "_x4 230"}
+    rescraped = [name for name in healthy if name != "scraped a minute ago"]
+    return (run_promtool(series, expectations)
+            or check_without(series, "instance:parley_condition:(?:current|remedy|cause)", healthy)
+            or check_without([*series, last], "job:parley_healthy:min", [])
+            or check_without([*series, restart], restart["series"], rescraped))
 
 
 if __name__ == "__main__":

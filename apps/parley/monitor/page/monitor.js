@@ -49,7 +49,7 @@ async function showHealth(deployment, scraped, selector) {
   // For five minutes after its restart, Prometheus also returns the verdict from before it.
   const series = `instance:parley_condition:verdict{${selector}}`;
   const verdict = await prometheus.current(
-    `${series} and timestamp(${series}) == scalar(max(timestamp(${series}))) > time() - 90`);
+    `${series} and timestamp(${series}) == scalar(max(timestamp(${series}))) > time() - 30`);
   const rows = verdict.map(({ metric }) => metric);
   show('health', verdictBanner(rows, rules, scraped.has(deployment)));
   // A deployment without targets is not in the menu, so its alerts are always shown.
