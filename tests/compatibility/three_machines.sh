@@ -92,6 +92,17 @@ start_store
 eventually replies 127.0.0.1 yes GET without-r1
 eventually "$parley" status
 
+# Different directories cause no warning, but a different setting does.
+files_differ() { [[ $("$parley" status --json) == *files_differ* ]]; }
+files_agree() { "$parley" status && ! files_differ; }
+reload_r2() { nsenter --net --target "${space[2]}" "$parley" reload ../r2/parley.toml; }
+sed -i '/^.resp.$/a clients_max = 99' ../r2/parley.toml
+reload_r2
+eventually files_differ
+sed -i '/^clients_max = 99/d' ../r2/parley.toml
+reload_r2
+eventually files_agree
+
 # A later bundle must not point a host away from its data.
 cp "$(dirname "$0")/../fixtures/format_19/data_dir" parley-data/keys/r3
 "$parley" keys bundle

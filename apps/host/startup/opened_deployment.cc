@@ -10,7 +10,9 @@
 #include "apps/control/revision/plugin_pin.h"
 #include "apps/host/deployment/setting_warnings.h"
 #include "apps/host/revision/base_comment.h"
+#include "apps/host/revision/settings.h"
 #include "apps/host/startup/failure.h"
+#include "apps/host/startup/host_directories.h"
 #include "apps/host/startup/pinned_builds.h"
 #include "apps/host/storage/local_record.h"
 #include "core/loader/sha256.h"
@@ -18,6 +20,17 @@
 
 namespace parley {
 namespace {
+
+/// The definitions of a file, and the settings that all hosts should have in common.
+std::string shared_content_of(const std::string& text) {
+  const TomlValue tree = revision::tree_of_file(text);
+  std::string content = revision::exact_text_of(revision::with_settings(tree, {}));
+  for (const auto& [key, value] : revision::settings_of(tree)) {
+    if (revision::scope_of_setting(key) != revision::SettingScope::Node)
+      content += fmt::format("\n{} = {}", key, value);
+  }
+  return content;
+}
 
 /// The plugin files that the deployment names.
 std::vector<PluginKey> named_plugins(const DeploymentReading& reading, const PluginScan& scan) {
@@ -176,7 +189,9 @@ DeploymentReading read_without_secrets(const std::filesystem::path& file,
 }
 
 std::string config_hash_of(const std::string& text) {
-  const Digest digest = sha256(view_of(revision::without_base(text)));
+  const bool differs_by_host = text.find(host_directories_comment) != std::string::npos;
+  const Digest digest =
+      sha256(view_of(differs_by_host ? shared_content_of(text) : revision::without_base(text)));
   return to_hex(ByteView{digest.bytes}.first(8));
 }
 

@@ -14,6 +14,7 @@
 #include "apps/host/keys/key_plan.h"
 #include "apps/host/os/socket.h"
 #include "apps/host/startup/failure.h"
+#include "apps/host/startup/host_directories.h"
 #include "apps/host/startup/opened_deployment.h"
 #include "apps/parley/server/grown_deployment.h"
 #include "apps/parley/server/host_file.h"
@@ -54,6 +55,7 @@ class GrowCommand {
       if (plan_.leaves_loopback || has_data_here(before.deployment, node.name))
         nodes_here_.insert(node.name);
     }
+    if (data_dir_of_new_hosts()) add_directories_comment();
     const std::filesystem::path password = folder_ / starter_password_file;
     std::error_code ignored;
     const bool creates_password =
@@ -128,6 +130,13 @@ class GrowCommand {
         !plan_.local && !nodes_here_.empty() && (own == nullptr || !own->text.starts_with('/'));
     if (suits_only_this_machine) return starter_data_directory;
     return std::nullopt;
+  }
+
+  void add_directories_comment() {
+    std::string& text = plan_.toml;
+    if (text.find(host_directories_comment) != std::string::npos) return;
+    const std::string newline = text.find("\r\n") == std::string::npos ? "\n" : "\r\n";
+    text += newline + host_directories_comment + newline;
   }
 
   Status write_keys_and_bundles(const OpenedDeployment& grown) const {
