@@ -36,7 +36,7 @@ groups:
       - record: job:parley_rules:running_since
         expr: max(last_over_time(job:parley_rules:running_since[20s])) or vector(time())
       - record: instance:parley_condition:current
-        expr: parley_condition unless timestamp(parley_condition) < ignoring (condition, effect, exported_instance) group_left timestamp(up offset 10s)
+        expr: parley_condition unless timestamp(parley_condition) < ignoring (condition, effect, exported_instance) group_left timestamp(up{job="parley"} offset 10s)
       - { record: "instance:parley_condition:current", expr: '0 * (instance:parley_condition:current > 0 unless last_over_time(instance:parley_condition:current[20s]))', labels: { leftover: "" } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="not_running"}', labels: { cause: "Starting or stopping", remedy: "Wait until the node has started, or start it again." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="store_waiting"}', labels: { cause: "The store lacks disk space or file descriptors", remedy: "Free disk space or raise the limit on open files. Keep the store's files." } }
@@ -127,7 +127,7 @@ groups:
         expr: >-
           min by (job, deployment, namespace, service) (parley_ready) == 1
           unless on (job, deployment, namespace, service) (up == 0 or parley_peer_reachable == 0
-          or parley_condition{effect!="warning"} unless timestamp(parley_condition) < ignoring (condition, effect, exported_instance) group_left timestamp(up offset 10s)
+          or parley_condition{effect!="warning"} unless timestamp(parley_condition) < ignoring (condition, effect, exported_instance) group_left timestamp(up{job="parley"} offset 10s)
           or ALERTS{job="parley", severity="critical", alertstate="firing", alertname=~"Parley.+", alertname!~"Parley(Unavailable|MemoryQuotaExceeded|MetricsAbsent)"} and last_over_time(ALERTS[20s])
           or up{job="parley"} unless (parley_ready == 1 and ignoring (exported_instance) parley_serves
           and ignoring (deployment_name) parley_deployment_nodes and ignoring (principal) parley_node_removed)
@@ -695,21 +695,21 @@ groups:
       # The hosts that had failed when an outage began. A later failure is a new incident.
       - record: instance:parley_outage:cause
         expr: >-
-          (instance:parley_hosted:last and on (job, deployment, namespace, service, exported_instance) ALERTS{alertname="ParleyUnavailable", alertstate="pending"}
-          or instance:parley_outage:cause and on (job, deployment, namespace, service, exported_instance) ALERTS{alertname="ParleyUnavailable"})
+          (instance:parley_hosted:last and on (job, deployment, namespace, service, exported_instance) (ALERTS{alertname="ParleyUnavailable", alertstate="pending"} and last_over_time(ALERTS[20s]))
+          or instance:parley_outage:cause and on (job, deployment, namespace, service, exported_instance) (ALERTS{alertname="ParleyUnavailable"} and last_over_time(ALERTS[20s])))
           and on (job, deployment, namespace, service, instance) instance:parley_node:failed
       # The replicas for which a more specific alert than ParleyNodeNotReady fires.
       - record: instance:parley_replica:explained
         expr: >-
           group by (job, deployment, namespace, service, instance, exported_instance) (
-          instance:parley_hosted:last and on (job, deployment, namespace, service, exported_instance) ALERTS{alertname="ParleyUnavailable", alertstate="firing"}
-          or ALERTS{alertname=~"Parley(HistoryConflict|ComponentStandsStill)"}
-          or label_replace(ALERTS{alertname="ParleyReplicasDiffer"}, "exported_instance", "$1", "object", "(.*)"))
+          instance:parley_hosted:last and on (job, deployment, namespace, service, exported_instance) (ALERTS{alertname="ParleyUnavailable", alertstate="firing"} and last_over_time(ALERTS[20s]))
+          or (ALERTS{alertname=~"Parley(HistoryConflict|ComponentStandsStill)"} and last_over_time(ALERTS[20s]))
+          or label_replace((ALERTS{alertname="ParleyReplicasDiffer"} and last_over_time(ALERTS[20s])), "exported_instance", "$1", "object", "(.*)"))
       # Other alerts explain all of this node's faults.
       - record: instance:parley_incident:scope
         expr: >-
           group by (job, deployment, namespace, service, instance) (instance:parley_outage:cause and instance:parley_replica:explained
-          or instance:parley_condition:current{condition="history_conflict", exported_instance=""} and on (job, deployment, namespace, service, instance) ALERTS{alertname="ParleyHistoryConflict"}
+          or instance:parley_condition:current{condition="history_conflict", exported_instance=""} and on (job, deployment, namespace, service, instance) (ALERTS{alertname="ParleyHistoryConflict"} and last_over_time(ALERTS[20s]))
           or instance:parley_replica:explained unless on (job, deployment, namespace, service, instance)
           (instance:parley_node:failed or instance:parley_replica:failed{exported_instance!~".*#.*"} unless instance:parley_replica:explained))
         labels: { scope: node }
@@ -717,20 +717,25 @@ groups:
       - record: instance:parley_incident:scope
         expr: >-
           instance:parley_replica:failed
-          and on (job, deployment, namespace, service, instance) ALERTS{alertname=~"Parley(NodeDown|NodeNotReady)", alertstate="firing"}
+          and on (job, deployment, namespace, service, instance) (ALERTS{alertname=~"Parley(NodeDown|NodeNotReady)", alertstate="firing"} and last_over_time(ALERTS[20s]))
         labels: { scope: replica }
       # This node hosts an object that has such a replica, or is unavailable.
       - record: instance:parley_incident:scope
         expr: >-
           instance:parley_hosted:last and on (job, deployment, namespace, service, exported_instance)
-          (instance:parley_incident:scope{scope="replica"} or ALERTS{alertname="ParleyUnavailable", alertstate="firing"})
+          (instance:parley_incident:scope{scope="replica"} or (ALERTS{alertname="ParleyUnavailable", alertstate="firing"} and last_over_time(ALERTS[20s])))
         labels: { scope: object }
       # ParleyMemoryQuotaExceeded is about this object.
       - record: instance:parley_incident:scope
         expr: >-
           group by (job, deployment, namespace, service, exported_instance) (last_over_time(instance:parley_condition:current{condition="quota_full"}[10m])
-          and on (job, deployment, namespace, service, instance) ALERTS{alertname="ParleyMemoryQuotaExceeded"})
+          and on (job, deployment, namespace, service, instance) (ALERTS{alertname="ParleyMemoryQuotaExceeded"} and last_over_time(ALERTS[20s])))
         labels: { scope: quota }
+      - { record: "instance:parley_node:failed", expr: '0 * (instance:parley_node:failed > 0 unless last_over_time(instance:parley_node:failed[20s]))', labels: { leftover: "" } }
+      - { record: "instance:parley_replica:failed", expr: '0 * (instance:parley_replica:failed > 0 unless last_over_time(instance:parley_replica:failed[20s]))', labels: { leftover: "" } }
+      - { record: "instance:parley_outage:cause", expr: '0 * (instance:parley_outage:cause > 0 unless last_over_time(instance:parley_outage:cause[20s]))', labels: { leftover: "" } }
+      - { record: "instance:parley_replica:explained", expr: '0 * (instance:parley_replica:explained > 0 unless last_over_time(instance:parley_replica:explained[20s]))', labels: { leftover: "" } }
+      - { record: "instance:parley_incident:scope", expr: '0 * (instance:parley_incident:scope > 0 unless last_over_time(instance:parley_incident:scope[20s]))', labels: { leftover: "" } }
 
       # Alertmanager compares only labels of the same name, hence the copies `object` and `peer`.
       - alert: ParleyInhibitor

@@ -189,7 +189,7 @@ test('a restarted Prometheus does not repeat its earlier verdict', async (contex
   await restartAround((node) => store.start(node));
   await holds(`${verdict}{state="healthy"}`);
   await eventually(async () => assert.deepEqual(
-    await query(server, 'last_over_time(ALERTS{severity="critical"}[10s])'), []));
+    await query(server, 'last_over_time(ALERTS{severity!="warning"}[10s])'), []));
   // The verdict and the alerts have not waited for the old samples to expire.
   assert.notDeepEqual(await query(server, 'parley_condition{condition="no_quorum"}'), []);
 });

@@ -139,6 +139,8 @@ def main() -> int:
                "values": values.replace("$count", str(len(case.nodes) + case.unscraped))}
               for name, case in CASES.items() for i, node in enumerate(case.nodes, 1)
               for metric, labels, values in node]
+    series += [{"series": f'up{{job="federation",exported_instance="{name}"}}', "values": "1x4"}
+               for name in "ab"]
     expectations = [expectation(name, case) for name, case in CASES.items()]
     panel = json.loads(DASHBOARD.read_text())["panels"][0]["targets"][0]["expr"]
     for job, (verdicts, shown) in enumerate(RECORDED):
