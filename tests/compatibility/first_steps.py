@@ -107,6 +107,17 @@ class FirstStepsTest(unittest.TestCase):
         for _ in range(2):
             self.assertEqual(ask(port, "PARLEY.CALL ID a 2 kv LPOP q"), "first")
 
+    def test_earlier_revisions_keep_a_rotated_key_epoch(self) -> None:
+        self.start("--nodes", "3")
+        text = self.file.read_text()
+        self.file.write_text(text.replace("\n[resp]\n", "\n[resp]\nclients_max = 99\n"))
+        self.parley("apply")
+        self.parley("keys", "rotate")
+        self.parley("apply", "--revision", "0")
+        self.parley("config", "get", "--output", "parley.toml")
+        self.assertIn("\nepoch = 2\n", self.file.read_text())
+        self.parley("reload")
+
     def test_a_refused_growth_leaves_the_file(self) -> None:
         self.parley("init", ".", "--hosts", "192.0.2.1,192.0.2.2,192.0.2.3")
         text = self.file.read_text()

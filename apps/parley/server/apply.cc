@@ -11,11 +11,11 @@
 #include "apps/host/keys/set_key_epoch.h"
 #include "apps/host/revision/base_comment.h"
 #include "apps/host/revision/document.h"
-#include "apps/host/revision/settings.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/local_nodes.h"
 #include "apps/host/startup/pinned_builds.h"
 #include "apps/parley/server/change_client.h"
+#include "apps/parley/server/config_revisions.h"
 #include "apps/parley/verbs/verb.h"
 #include "apps/text/json_writer.h"
 #include "apps/text/units.h"
@@ -167,15 +167,9 @@ Status read_earlier_revision(ChangeClient& client, ApplyOptions& options) {
   if (!history) return history.error();
   const auto earlier = find_revision(*history, *options.earlier_revision);
   if (!earlier) return earlier.error();
-  const auto epoch_in = [](const revision::DocumentFiles& files) {
-    const std::string value = revision::setting_in(
-        revision::settings_of(revision::tree_of_file(files.text)), "keys.epoch");
-    return static_cast<std::uint64_t>(
-        std::max<std::int64_t>(revision::value_of_setting(value).value_or(TomlValue{}).integer, 1));
-  };
   revision::DocumentFiles files = revision::files_of(earlier->content);
-  const std::uint64_t epoch = epoch_in(revision::files_of(history->back().content));
-  if (epoch_in(files) != epoch) {
+  const std::uint64_t epoch = key_epoch_in(revision::files_of(history->back().content).text);
+  if (key_epoch_in(files.text) != epoch) {
     std::optional<std::string> text = with_key_epoch(files.text, epoch);
     if (!text) {
       return Error{ErrorCode::Configuration,

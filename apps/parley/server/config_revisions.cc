@@ -6,6 +6,7 @@
 #include "apps/control/backup/backup_file.h"
 #include "apps/host/deployment/text_file.h"
 #include "apps/host/deployment/toml_editor.h"
+#include "apps/host/keys/set_key_epoch.h"
 #include "apps/host/os/replace_file.h"
 #include "apps/host/revision/base_comment.h"
 #include "apps/host/revision/document.h"
@@ -63,7 +64,12 @@ int get_revision(const RevisionOptions& options) {
   if (!local) return fail(Error{ErrorCode::Io, options.deployment + ": " + local.error().message});
   const Result<std::string> adapted = revision::with_local_paths(files.text, *local);
   if (!adapted) return fail(adapted.error());
-  const std::string text = revision::with_base(*adapted, current);
+  // A key rotation makes no revision, and a node refuses a file with a retired epoch.
+  const std::uint64_t epoch = key_epoch_in(*local);
+  const std::optional<std::string> rotated =
+      epoch > key_epoch_in(*adapted) ? with_key_epoch(*adapted, epoch) : *adapted;
+  if (!rotated) return fail(exit_code::configuration, "cannot set [keys] epoch in that revision");
+  const std::string text = revision::with_base(*rotated, current);
   if (options.output.empty()) {
     fmt::print("{}", text);
     if (!files.sources.empty())
@@ -112,6 +118,12 @@ int list_revisions(const RevisionOptions& options) {
 }
 
 }  // namespace
+
+std::uint64_t key_epoch_in(const std::string& text) {
+  const TomlEditor editor{text};
+  const TomlValue* const epoch = editor.find({"keys", "epoch"});
+  return epoch == nullptr || epoch->integer < 1 ? 1 : static_cast<std::uint64_t>(epoch->integer);
+}
 
 void add_config_revisions(CLI::App& config, Action& action) {
   const auto options = std::make_shared<RevisionOptions>();
