@@ -26,8 +26,10 @@ std::string shared_content_of(const std::string& text) {
   const TomlValue tree = revision::tree_of_file(text);
   std::string content = revision::exact_text_of(revision::with_settings(tree, {}));
   for (const auto& [key, value] : revision::settings_of(tree)) {
-    if (revision::scope_of_setting(key) != revision::SettingScope::Node)
-      content += fmt::format("\n{} = {}", key, value);
+    const revision::SettingScope scope = revision::scope_of_setting(key);
+    if (scope == revision::SettingScope::Node) continue;
+    content += '\n' + key;
+    if (scope != revision::SettingScope::Certificate) content += '=' + value;
   }
   return content;
 }
