@@ -26,6 +26,8 @@ WORKING_MIN = {
     "pbft": 24,
     "hotstuff": 24,
 }
+# Five real nodes that hash and sign large values can use two cores, so these backends run alone.
+BYZANTINE = {"pbft", "hotstuff"}
 
 Verdicts = dict[str, str]
 
@@ -84,16 +86,19 @@ def main() -> int:
         parser.error("--write needs a run of all backends on real processes")
 
     backends = options.backends or list(WORKING_MIN)
+    alone = [name for name in backends if name in BYZANTINE and options.cluster == "processes"]
+    together = [name for name in backends if name not in alone]
     with ThreadPoolExecutor(options.jobs) as pool:
-        runs = {backend: pool.submit(validate, backend, options) for backend in backends}
-    table = markdown_table({backend: run.result()[0] for backend, run in runs.items()})
+        runs = dict(zip(together, pool.map(lambda name: validate(name, options), together)))
+    runs |= {name: validate(name, options) for name in alone}
+    table = markdown_table({name: runs[name][0] for name in backends})
     print(table, end="")
     if options.write:
         text, count = re.subn(r"(?m)^\| Scenario \|.*\n(\|.*\n)*", table, PAGE.read_text())
         if count != 1:
             sys.exit(f"{PAGE}: expected one table of scenarios, found {count}")
         PAGE.write_text(text)
-    return int(any(run.result()[1] for run in runs.values()))
+    return int(any(problems for _, problems in runs.values()))
 
 
 if __name__ == "__main__":

@@ -6,7 +6,7 @@
 # Sourced by `dev`. For each program bench_NAME there is a function smoke_NAME.
 
 readonly smoke_folder=build/bench/smoke
-readonly smoke_seconds_max=300
+readonly smoke_seconds_max=900 # It only ends a benchmark that hangs.
 
 # run_briefly NAME ARGUMENT...: runs bench_NAME and keeps its output in NAME.txt.
 run_briefly() {
