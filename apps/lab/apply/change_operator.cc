@@ -13,10 +13,9 @@ ChangeOperator::ChangeOperator(RunContext& run)
     requests_.push_back({all[i], i + 1, run.script->added_by(i)});
   if (!run.plan.has_operator || !run.simulator.has_users_plugins()) return;
   // Under the same version, under a new one, or both. Some runs then return to the first build.
-  for (const int upgrades :
-       std::array<std::vector<int>, 4>{{{1}, {2}, {1, 2}, {1, 0}}}.at(run.seed % 4))
-    requests_.push_back(
-        {{all.back().content}, all.size(), {}, static_cast<std::uint8_t>(upgrades)});
+  const std::array<std::vector<std::uint8_t>, 4> sequences{{{1}, {2}, {1, 2}, {1, 0}}};
+  for (const std::uint8_t upgrades : sequences.at(run.seed % sequences.size()))
+    requests_.push_back({{all.back().content}, all.size(), {}, upgrades});
 }
 
 void ChangeOperator::prepare_hosts(Change& change) {
@@ -34,6 +33,7 @@ void ChangeOperator::prepare_hosts(Change& change) {
   if (!upgrades) return;
   for (PrincipalId node{0}; node.value < run_.world.nodes_count(); ++node.value)
     run_.nodes.machine(node).files.build = {*upgrades};
+  run_.narrate(PrincipalId{0}, "operator: all hosts get plugin build " + std::to_string(*upgrades));
   ++run_.notes["apply_plugin_upgraded"];
 }
 

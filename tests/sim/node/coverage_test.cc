@@ -186,6 +186,24 @@ TEST(NodeCoverageTest, AMemberThatIsAddedAgainCountsAtOnce) {
   EXPECT_FALSE(run.violation) << run.violation->message;
 }
 
+TEST(NodeCoverageTest, TheSeedChoosesTheSequenceOfPluginBuilds) {
+  const SimulatedDeployment lab =
+      changing_cluster({"node/three", "node/three"}, {.keeps_log = true});
+  Plan plan = node_plan();
+  plan.faults.clear();
+  plan.workloads.resize(1);
+  plan.hurt_ticks = plan.workloads.front().ticks.to = 1'000;
+  Names sequences(4);
+  for (std::uint64_t seed = 0; seed < sequences.size(); ++seed) {
+    const RunReport run = lab.simulator->run(plan, seed);
+    EXPECT_FALSE(run.violation) << seed << ": " << run.violation->message;
+    for (const std::string& line : run.log) {
+      if (line.find("hosts get plugin build") != std::string::npos) sequences[seed] += line.back();
+    }
+  }
+  EXPECT_EQ(sequences, (Names{"1", "2", "12", "10"}));
+}
+
 TEST(NodeCoverageTest, ARunWithEveryWorkloadRepeatsExactly) {
   Deployment reloaded = changing_cluster({"node/program"}).simulator->tables().deployment;
   ++reloaded.key_epoch;
