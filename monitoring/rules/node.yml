@@ -120,7 +120,8 @@ groups:
           "cause", "$1 fires", "alertname", "(.*)")) unless on (job, deployment, namespace, service) instance:parley_condition:remedy{effect!="warning"}
         labels: { effect: degraded, remedy: "Follow the alert's runbook." }
       # "healthy" needs this series from the same evaluation. The absence of causes would not
-      # suffice, because a rule that fails records none.
+      # suffice, because a rule that fails records none. For the same reason, this rule itself reads
+      # the counters of the critical alerts that have no condition.
       # Each node names itself and the removed nodes in parley_node_removed. Targets are not counted,
       # because two may lead to one node, or one to another deployment.
       - record: job:parley_healthy:min
@@ -129,6 +130,9 @@ groups:
           unless on (job, deployment, namespace, service) (up == 0 or parley_peer_reachable == 0
           or parley_condition{effect!="warning"} unless timestamp(parley_condition) < ignoring (condition, effect, exported_instance) group_left timestamp(up{job="parley"} offset 10s)
           or ALERTS{job="parley", severity="critical", alertstate="firing", alertname=~"Parley.+", alertname!~"Parley(Unavailable|MemoryQuotaExceeded|MetricsAbsent)"} and last_over_time(ALERTS[20s])
+          or increase(parley_properties_state_lost_total[1h]) > 0 or increase(parley_kernel_evidence_rejected_total[15m]) > 0
+          or increase(parley_properties_silent_total[5m]) > 0 or increase(parley_properties_stuck_total[15m]) > 0
+          or increase(label_replace({__name__=~"parley_.+_conflict_total"}, "counter", "$1", "__name__", "(.+)")[1h:]) > 0
           or up{job="parley"} unless (parley_ready == 1 and ignoring (exported_instance) parley_serves
           and ignoring (deployment_name) parley_deployment_nodes and ignoring (principal) parley_node_removed)
           or time() - timestamp(up{job="parley"}) > 150 or up unless timestamp(up) >= scalar(max(job:parley_rules:running_since))
@@ -173,7 +177,7 @@ groups:
         expr: >-
           max by (job, deployment, namespace, service, exported_instance) (instance:parley_condition:remedy{condition="not_served"}
           or last_over_time(instance:parley_condition:remedy{condition="not_served"}[30s])
-          and on (job, deployment, namespace, service, exported_instance) ALERTS{alertname="ParleyUnavailable", alertstate="firing"})
+          and on (job, deployment, namespace, service, exported_instance) (ALERTS{alertname="ParleyUnavailable", alertstate="firing"} and last_over_time(ALERTS[20s])))
         for: 30s
         labels: { severity: critical }
         annotations:
@@ -740,7 +744,7 @@ groups:
       # Alertmanager compares only labels of the same name, hence the copies `object` and `peer`.
       - alert: ParleyInhibitor
         expr: >-
-          label_replace(label_replace(instance:parley_incident:scope, "object", "$1", "exported_instance", "(.*)"), "peer", "$1", "instance", "(.*)")
+          label_replace(label_replace(instance:parley_incident:scope > 0, "object", "$1", "exported_instance", "(.*)"), "peer", "$1", "instance", "(.*)")
         labels: { severity: none }
         annotations:
           summary: "this alert only inhibits the consequences of other alerts"

@@ -68,8 +68,9 @@ CASES = {
     "full quota": Case([READY + condition("quota_full", "degraded"),
                         READY + condition("quota_near", "warning")], "degraded", ["quota_full@r1"]),
     "new condition": Case([READY + condition("new", "degraded")], "degraded", ["new@r1"]),
-    "two decisions": Case([READY + [("parley_x_conflict_total", KV, "0+1x4")]],
-                          "degraded", ["@r1"]),
+    **{name: Case([READY + [(f"parley_{name}_total", KV, "0+1x4")]], "degraded", ["@r1"])
+       for name in ("x_conflict", "kernel_evidence_rejected", "properties_state_lost",
+                    "properties_silent", "properties_stuck")},
     "no quorum": Case([ALONE, DOWN], "unavailable", ["not_served@", "node_silent@r2"]),
     "unexplained": Case([ALONE], "unavailable", ["not_served@", "no_quorum@r1"]),
     "all hosts down": Case([IDLE, DOWN], "unavailable", ["not_served@", "node_silent@r2"]),
@@ -123,7 +124,7 @@ def run_promtool(series: list[dict[str, str]], expectations: list[dict[str, obje
 
 def check_without(series: list[dict[str, str]], records: str, healthy: list[str]) -> int:
     """Only these cases may be healthy while the rules that match `records` record nothing."""
-    pattern = f'(record: "?)({records})(?!.*leftover)'
+    pattern = f'((?:record|alert): "?)({records})(?!.*leftover)'
     rules, count = re.subn(pattern, r"\1failed:\2", RULES.read_text())
     assert count > 0, records
     verdicts = 'instance:parley_condition:verdict{job="parley",state="healthy"}'
@@ -155,6 +156,7 @@ def main() -> int:
     rescraped = [name for name in healthy if name != "scraped a minute ago"]
     return (run_promtool(series, expectations)
             or check_without(series, "instance:parley_condition:(?:current|remedy|cause)", healthy)
+            or check_without(series, "Parley", healthy)
             or check_without([*series, last], "job:parley_healthy:min", [])
             or check_without([*series, restart], restart["series"], rescraped))
 
