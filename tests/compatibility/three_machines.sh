@@ -100,8 +100,13 @@ sed -i '/^.resp.$/a clients_max = 99' ../r2/parley.toml
 reload_r2
 eventually files_differ
 sed -i '/^clients_max = 99/d' ../r2/parley.toml
+echo '[check]' >>../r2/parley.toml # An empty table sets nothing.
 reload_r2
 eventually files_agree
+
+# A reload must not confirm a path that only a copy of the file has.
+sed '/^.keys.$/,/^directory/s|^\(directory = ".*\)"|\1/."|' ../r2/parley.toml >../r2/copy.toml
+[[ $("$parley" reload ../r2/copy.toml 2>&1) == *'put the changes there'* ]]
 
 # A later bundle must not point a host away from its data.
 cp "$(dirname "$0")/../fixtures/format_19/data_dir" parley-data/keys/r3

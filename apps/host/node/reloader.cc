@@ -187,7 +187,7 @@ void Reloader::reload_keys(Done done) {
 Result<Reloader::Prepared> Reloader::prepare(const ReloadRequest& request) const {
   Result<RereadDeployment> read = request.adoption ? request.adoption() : source_.reread();
   if (!read) return read.error();
-  if (!request.expected_hash.empty() && request.expected_hash != read->config_hash) {
+  if (!request.expected_hash.empty() && request.expected_hash != read->file_hash) {
     return Error{ErrorCode::Configuration,
                  "the node runs from " + source_.file +
                      ", whose content differs from the given file; put the changes there"};

@@ -31,6 +31,7 @@ struct RereadDeployment {
   Deployment deployment;
   std::unique_ptr<const Catalogue> catalogue;
   std::string config_hash;
+  std::string file_hash;   ///< What ReloadRequest::expected_hash must equal.
   bool has_edits = false;  ///< A restart would change what the nodes run.
 };
 

@@ -24,7 +24,11 @@ namespace {
 /// The definitions of a file, and the settings that all hosts should have in common.
 std::string shared_content_of(const std::string& text) {
   const TomlValue tree = revision::tree_of_file(text);
-  std::string content = revision::exact_text_of(revision::with_settings(tree, {}));
+  TomlValue definitions = revision::with_settings(tree, {});
+  std::erase_if(definitions.entries, [](const TomlEntry& entry) {
+    return entry.value.kind == TomlValue::Kind::Table && entry.value.entries.empty();
+  });
+  std::string content = revision::exact_text_of(definitions);
   for (const auto& [key, value] : revision::settings_of(tree)) {
     const revision::SettingScope scope = revision::scope_of_setting(key);
     if (scope == revision::SettingScope::Node) continue;
@@ -190,11 +194,14 @@ DeploymentReading read_without_secrets(const std::filesystem::path& file,
   return read_deployment(file, schemas_of(scan), options);
 }
 
+std::string file_hash_of(const std::string& text) {
+  const Digest digest = sha256(view_of(revision::without_base(text)));
+  return to_hex(ByteView{digest.bytes}.first(8));
+}
+
 std::string config_hash_of(const std::string& text) {
   const bool differs_by_host = text.find(host_directories_comment) != std::string::npos;
-  const Digest digest =
-      sha256(view_of(differs_by_host ? shared_content_of(text) : revision::without_base(text)));
-  return to_hex(ByteView{digest.bytes}.first(8));
+  return file_hash_of(differs_by_host ? shared_content_of(text) : text);
 }
 
 int exit_code_of(const DeploymentReading& reading) {
@@ -267,6 +274,7 @@ std::variant<OpenedDeployment, int> open_deployment(const std::filesystem::path&
       .catalogue = std::make_unique<const Catalogue>(std::move(plugins.catalogue)),
       .deployment = *std::move(reading.deployment),
       .config_hash = config_hash_of(reading.sources.front().text),
+      .file_hash = file_hash_of(reading.sources.front().text),
       .exploration = options.exploration,
       .backend_sources = std::move(backend_sources),
       .with_stand_ins = std::move(*stand_ins),

@@ -66,11 +66,14 @@ int exit_code_of(const DeploymentReading& reading);
 
 /// It ignores the comment that names the file's base revision.
 std::string config_hash_of(const std::string& text);
+/// The same, but it always covers the paths of this host.
+std::string file_hash_of(const std::string& text);
 
 struct OpenedDeployment {
   std::unique_ptr<const Catalogue> catalogue;  ///< Outlives whatever is made of it.
   Deployment deployment;
-  std::string config_hash;   ///< Of the file's text.
+  std::string config_hash;  ///< Of the file's text.
+  std::string file_hash{};
   bool exploration = false;  ///< As it was asked for.
   /// The .mommie sources of the objects' backends that were compiled from one, by plugin name.
   std::map<std::string, std::string> backend_sources{};

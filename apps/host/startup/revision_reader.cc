@@ -149,7 +149,10 @@ Result<OpenedDeployment> open_stored(const std::filesystem::path& file,
       RevisionReader{
           plugins, settings.values, {KeptPlugins{node_directories(own.deployment, nodes)}}, cache}
           .open(stored);
-  if (applied) applied->config_hash = own.config_hash;
+  if (applied) {
+    applied->config_hash = own.config_hash;
+    applied->file_hash = own.file_hash;
+  }
   if (!applied || own.with_stand_ins == nullptr) return applied;
   auto with_stand_ins = std::make_unique<Catalogue>(*applied->catalogue);
   with_stand_ins->add(*own.with_stand_ins->find(PARLEY_KIND_OBJECT, application_type));

@@ -66,7 +66,7 @@ Status check_base(const revision::ApplyRequest& request, const Revision& current
 Result<RereadDeployment> as_reread(Result<OpenedDeployment> opened) {
   if (!opened) return opened.error();
   return RereadDeployment{std::move(opened->deployment), std::move(opened->catalogue),
-                          std::move(opened->config_hash)};
+                          std::move(opened->config_hash), std::move(opened->file_hash)};
 }
 
 PrincipalSet nodes_in(const Revision& revision, const std::vector<FilePath>& directories) {
@@ -322,9 +322,11 @@ Result<OpenedDeployment> RunningDeployment::open_version(Version& version, bool 
   // Nodes that run the same settings report the same hash, although their files may be outdated.
   const bool runs_applied =
       revision != nullptr && local_facts_of(version.settings, {}, revision).own_settings.empty();
-  opened->config_hash = config_hash_of(runs_applied ? applied_text_of(*revision)
-                                       : follows_file_ && revision == nullptr ? version.first.text
-                                                                              : version.file_text);
+  const std::string text = runs_applied                           ? applied_text_of(*revision)
+                           : follows_file_ && revision == nullptr ? version.first.text
+                                                                  : version.file_text;
+  opened->config_hash = config_hash_of(text);
+  opened->file_hash = file_hash_of(text);
   return opened;
 }
 
@@ -367,7 +369,10 @@ Result<RereadDeployment> RunningDeployment::reread() {
   Result<RereadDeployment> read = as_reread(runs_file ? std::move(*own) : open_version(offered_));
   if (!read) return read;
   if (Status kept = plugins_.keep(offered_.builds); !kept) return kept.error();
-  if (!follows_file_) read->config_hash = config_hash_of(text);
+  if (!follows_file_) {
+    read->config_hash = config_hash_of(text);
+    read->file_hash = file_hash_of(text);
+  }
   read->has_edits = offered_.settings.values != running_.settings.values ||
                     (runs_file && text != running_.file_text);
   return read;

@@ -77,7 +77,7 @@ ReloadTally reload_nodes(const OpenedDeployment& opened, const std::vector<Princ
   for (const PrincipalId node : nodes) {
     const std::string& name = opened.deployment.principals[node.value].name;
     if (!answers.contains(name)) {
-      const NodeAnswer answer = post_reload(opened.deployment, node, "/reload", opened.config_hash);
+      const NodeAnswer answer = post_reload(opened.deployment, node, "/reload", opened.file_hash);
       std::istringstream names{name + ' ' + answer.nodes};
       for (std::string each; names >> each;) answers.emplace(each, answer);
     }
