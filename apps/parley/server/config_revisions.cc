@@ -65,10 +65,15 @@ int get_revision(const RevisionOptions& options) {
   const Result<std::string> adapted = revision::with_local_paths(files.text, *local);
   if (!adapted) return fail(adapted.error());
   // A key rotation makes no revision, and a node refuses a file with a retired epoch.
-  const std::uint64_t epoch = key_epoch_in(*local);
+  const std::uint64_t epoch = std::max(
+      key_epoch_in(*local), key_epoch_in(revision::files_of(history->back().content).text));
   const std::optional<std::string> rotated =
       epoch > key_epoch_in(*adapted) ? with_key_epoch(*adapted, epoch) : *adapted;
   if (!rotated) return fail(exit_code::configuration, "cannot set [keys] epoch in that revision");
+  if (*rotated != *adapted) {
+    fmt::print(stderr, "parley: kept the later key epoch {}; revision {} has epoch {}\n", epoch,
+               found->number, key_epoch_in(*adapted));
+  }
   const std::string text = revision::with_base(*rotated, current);
   if (options.output.empty()) {
     fmt::print("{}", text);
