@@ -6,6 +6,13 @@
 
 namespace parley {
 
+std::optional<ByteView> invoked_command(const resp::CallTarget& target, ByteView method) {
+  const Bytes prefix = target.invoked_method({});
+  if (!text_of(method).starts_with(text_of(prefix))) return std::nullopt;
+  method = method.subspan(prefix.size());
+  return decode_command_view(method) ? std::optional{method} : std::nullopt;
+}
+
 std::optional<Bytes> adapted_command(ObjectService& service, InstanceId object, ByteView command) {
   const std::uint32_t version = service.cluster_version(object);
   if (version >= cluster_version_supported) return std::nullopt;

@@ -8,6 +8,8 @@
 
 namespace parley {
 
+/// The Command of an invoked method. Exports and imports have none.
+std::optional<ByteView> invoked_command(const resp::CallTarget& target, ByteView method);
 /// nullopt: the command needs no change.
 std::optional<Bytes> adapted_command(ObjectService& service, InstanceId object, ByteView command);
 /// The same for a request that calls a command. It may grow, so this precedes its admission.

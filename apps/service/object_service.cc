@@ -43,14 +43,6 @@ ServiceAnswer refusal_of(const ServiceRequest& request, std::string_view why) {
   return {SharedBytes{encode_outcome({.kind = OutcomeKind::NoQuorum})}, why};
 }
 
-/// The Command of an invoked method. Exports and imports have none.
-std::optional<ByteView> invoked_command(const resp::CallTarget& target, ByteView method) {
-  const Bytes prefix = target.invoked_method({});
-  if (!text_of(method).starts_with(text_of(prefix))) return std::nullopt;
-  method = method.subspan(prefix.size());
-  return decode_command_view(method) ? std::optional{method} : std::nullopt;
-}
-
 std::uint32_t version_of_command(const resp::DataCommands& commands, ByteView method) {
   Reader in{method};
   in.varint();

@@ -4,6 +4,7 @@
 Usage: first_steps.py BUILD [ARGUMENTS OF UNITTEST]
 """
 
+import json
 import os
 import re
 import shutil
@@ -13,6 +14,7 @@ import subprocess
 import sys
 import unittest
 from pathlib import Path
+from urllib.request import urlopen
 
 from servers import HOST, Servers, ask, wait_until
 
@@ -99,10 +101,22 @@ class FirstStepsTest(unittest.TestCase):
         client = ["redis-cli", "-p", str(port := self.start())]
         wait_until("the quota holds", lambda: b"167772160" in subprocess.check_output(
             [*client, "CONFIG", "GET", "maxmemory"]))
-        ask(port, "SETRANGE v 35999999 x")
+        subprocess.check_output([*client, "-x", "SET", "v"], input=b"~" * 36_000_000)
         for prefix in ("", "PARLEY.CALL kv", "PARLEY.CALL ID a 1 kv"):
             reply = subprocess.check_output([*client, *prefix.split(), "MGET", "v", "v"])
             self.assertEqual(len(reply), 72_000_002, reply[:100])
+        for lines in (
+            "PARLEY.PULL\nPARLEY.INVOKE MGET v v",
+            "PARLEY.CALL kv MGET v v" + f" {'k' * 50_000}" * 30,
+        ):
+            reply = subprocess.check_output(client, input=lines.encode())
+            self.assertEqual(reply.count(b"~"), 72_000_000, reply[-200:])
+        address = re.findall(r'metrics = "(.*?)"', text)[0]
+        url = f"http://{address}/objects/kv"
+        branch = json.load(urlopen(f"{url}/pull?state=0", b""))["branch"]
+        reply = urlopen(f"{url}/invoke?branch={branch}", b"MGET v v").read()
+        self.assertEqual(reply.count(b"~"), 72_000_000, reply[-200:])
+        self.assertEqual(json.load(urlopen(f"{url}/push?branch={branch}", b""))["kind"], "ok")
         ask(port, "RPUSH q first second")
         for _ in range(2):
             self.assertEqual(ask(port, "PARLEY.CALL ID a 2 kv LPOP q"), "first")
@@ -117,6 +131,10 @@ class FirstStepsTest(unittest.TestCase):
         self.parley("config", "get", "--output", "parley.toml")
         self.assertIn("\nepoch = 2\n", self.file.read_text())
         self.parley("reload")
+        (self.folder / "stale.toml").write_text(text)
+        fetched = self.parley("config", "get", "stale.toml", "--revision", "0")
+        self.assertIn("\nepoch = 2\n", fetched)
+        self.assertIn("kept the later key epoch 2", fetched)
 
     def test_a_refused_growth_leaves_the_file(self) -> None:
         self.parley("init", ".", "--hosts", "192.0.2.1,192.0.2.2,192.0.2.3")

@@ -117,6 +117,12 @@ MemoryLimits read_memory_limits() {
   return limits;
 }
 
+std::uint64_t lowest_memory_limit() {
+  const MemoryLimits found = read_memory_limits();
+  return std::min({found.physical, found.cgroup.value_or(UINT64_MAX),
+                   found.address_space.value_or(UINT64_MAX)});
+}
+
 std::uint64_t default_memory_quota(const MemoryLimits& limits, const MemorySharing& sharing) {
   const std::uint64_t resident = std::min(limits.physical, limits.cgroup.value_or(UINT64_MAX));
   const std::uint64_t room =

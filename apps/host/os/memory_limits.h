@@ -28,6 +28,7 @@ struct MemorySharing {
 };
 
 MemoryLimits read_memory_limits();
+std::uint64_t lowest_memory_limit();
 /// The lowest limit of this process's cgroup and its ancestors, under cgroup v1 or v2. `root` is
 /// where /proc and /sys are.
 std::optional<std::uint64_t> read_cgroup_memory_limit(const std::filesystem::path& root);

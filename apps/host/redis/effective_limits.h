@@ -7,7 +7,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/host/redis/client_memory.h"
+#include "apps/service/client_memory.h"
 #include "apps/service/resp_settings.h"
 
 namespace parley::resp {

@@ -18,7 +18,6 @@
 #include "apps/host/os/log.h"
 #include "apps/host/os/memory_limits.h"
 #include "apps/host/os/socket.h"
-#include "apps/host/redis/client_memory.h"
 #include "apps/host/redis/cluster_view.h"
 #include "apps/host/redis/connection.h"
 #include "apps/host/redis/download_watch.h"
@@ -28,6 +27,7 @@
 #include "apps/host/redis/port_metrics.h"
 #include "apps/kv/client_services.h"
 #include "apps/kv/served_by_node.h"
+#include "apps/service/raised_replies.h"
 #include "apps/service/resp_settings.h"
 
 namespace parley::resp {
@@ -36,12 +36,6 @@ namespace {
 constexpr Duration stored_data_interval = 200ms;
 /// Each node has its own range, so that an id names one client of the cluster.
 constexpr std::uint64_t client_ids_per_node = 1'000'000'000'000;
-
-std::uint64_t lowest_memory_limit() {
-  const MemoryLimits found = read_memory_limits();
-  return std::min({found.physical, found.cgroup.value_or(UINT64_MAX),
-                   found.address_space.value_or(UINT64_MAX)});
-}
 
 std::uint64_t resident_bytes() {
   std::ifstream file{"/proc/self/statm"};
@@ -198,16 +192,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
     if (parts_.driver.has_failed()) return;
     memory_timer_.start_after(stored_data_interval);
     const std::uint64_t before = memory_.available();
-    memory_.stored = 0;
-    memory_.has_cautious_quota = resp_of(parts_.tables.deployment).memory_quota > 0;
-    for (const auto& each : parts_.objects.supervisors()) {
-      // A trace lowers the quota that this node derives, but not those of the others.
-      if (each->route().id == facts_.instance && !each->shares_memory() &&
-          parts_.tables.deployment.trace.file.empty())
-        memory_.has_cautious_quota = true;
-      if (const ManagedObject* const state = each->replica())
-        memory_.stored += state->memory_used();
-    }
+    memory_ = measure_memory(parts_.objects, facts_.instance, memory_.limit);
     if (memory_.available() != before) fit_buffers(resp_of(parts_.tables.deployment));
     if (facts_.has_object()) log_changed_limits();
   }
@@ -234,32 +219,15 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
                     memory_.upload_size_max(object.memory_quota, object.memory_used.value_or(0)));
   }
 
-  bool named_call_takes_raised_limit(const Ask& ask) {
-    // The prefix must not take a method past the lowest limit on its size, which is about 1 MiB.
-    constexpr std::size_t prefixed_call_size_max = 1'000'000;
-    const InstanceId object = ask.served->instance;
-    const DataCommands* const commands = ask.served->target.commands();
-    if (ask.port != port_call || ask.reply_limit == 0 ||
-        ask.value.size() > prefixed_call_size_max || commands == nullptr ||
-        commands->find("parley.with") == nullptr ||
-        parts_.objects.cluster_version(object) <= cluster_version_waits)
-      return false;
-    // Of the derived quotas, memory_ describes only that of the port's own object.
-    if (object != facts_.instance && resp_of(parts_.tables.deployment).memory_quota == 0)
-      return false;
-    const std::optional<Command> method = decode_command(parts_of_call(ask.value).method);
-    return method && std::ranges::none_of(method->words, [](const std::string& word) {
-             return equal_words(word, "PARLEY.WITH");
-           });
-  }
-
-  /// A command gets the higher limit when it is repeated. A call by name gets it at once, because
-  /// its id would keep a refusal as the result.
-  void raise_reply_limit(Ask& ask) {
-    if (ask.served != nullptr) {
-      if (named_call_takes_raised_limit(ask))
-        ask.value = with_reply_limit(ask.value, raised_reply_limit, 0);
-    } else if (ask.exceeded_reply_limit && ask.parts.empty() &&
+  /// A command gets the higher limit when it is repeated. A call by name or an invoke gets it at
+  /// once, because its id or its branch would keep a refusal as the result.
+  void use_spare_room(Ask& ask) {
+    if (ask.port == port_invoke || (ask.served != nullptr && ask.reply_limit > 0)) {
+      if (!parts_.service.running()) return;
+      raise_reply_limit(parts_.objects,
+                        ask.served == nullptr ? facts_.instance : ask.served->instance, ask.port,
+                        ask.value, memory_.limit);
+    } else if (ask.exceeded_reply_limit && ask.parts.empty() && memory_.has_spare_room() &&
                cluster_version() > cluster_version_waits) {
       ask.reply_limit = raised_reply_limit;
     }
@@ -291,10 +259,11 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
 
   void submit(const std::shared_ptr<Connection>& connection, Ask ask) override {
     router().set_sync_time(parts_.driver.sync_time());
-    if (memory_.has_spare_room()) raise_reply_limit(ask);
     const std::uint64_t size_max = call_size_max(ask);
-    if (ask.port != port_call || ask.value.size() <= size_max)
+    if (ask.port != port_call || ask.value.size() <= size_max) {
+      use_spare_room(ask);
       return router().submit(connection, std::move(ask));
+    }
     const std::string why =
         "OOM a request of " + std::to_string(ask.value.size()) + " bytes exceeds the " +
         std::to_string(size_max) +

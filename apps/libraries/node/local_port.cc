@@ -5,10 +5,10 @@
 #include <utility>
 
 #include "apps/host/os/entropy.h"
-#include "apps/host/redis/client_memory.h"
 #include "apps/kv/reply_encoder.h"
 #include "apps/libraries/client/resp.h"
 #include "apps/libraries/node/object_adapter.h"
+#include "apps/service/client_memory.h"
 #include "apps/service/handovers.h"
 
 namespace parley::node {

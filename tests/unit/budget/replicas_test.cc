@@ -7,8 +7,8 @@
 #include <set>
 
 #include "apps/host/os/memory_limits.h"
-#include "apps/host/redis/client_memory.h"
 #include "apps/host/redis/effective_limits.h"
+#include "apps/service/client_memory.h"
 #include "core/base/prng.h"
 #include "core/objects/session_object.h"
 #include "plugins/kit/backend/log_retention.h"
