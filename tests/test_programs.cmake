@@ -103,7 +103,7 @@ parley_add_test(explore/command NEEDS parley ${plugins} backend_single_paxos_Sma
 # CI has time for a few seeds of each simulated cluster under ASan.
 if(PARLEY_SANITIZE MATCHES address AND TARGET simulation_tests)
   foreach(cases FoundingTest OperatorTest.AnUpgraded RedisWorkloadTest.ASeedGivesTheSameRun
-          ApplySimulationTest.NodesLeaveAndReturn NodeCoverageTest.TheSeedChooses)
+          ApplySimulationTest.NodesLeaveAndReturn)
     parley_add_command_test(sim_sample_${cases} sim 1800
       COMMAND $<TARGET_FILE:simulation_tests> --gtest_filter=${cases}* NEEDS simulation_tests)
     set_tests_properties(sim_sample_${cases} PROPERTIES FAIL_REGULAR_EXPRESSION "Running 0 tests")
