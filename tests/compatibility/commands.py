@@ -19,16 +19,16 @@ PAGE = Path(__file__).resolve().parents[2] / "docs/clients/redis-commands.md"
 GROUP_TITLES = {"generic": "Keys", "pubsub": "Publish/subscribe", "hyperloglog": "HyperLogLog"}
 INTRODUCTION = (
     "This page lists every command of Redis 7.0, and says whether Parley's [Redis port](redis.md) "
-    "has it. `./dev redis commands` generates the page from the replies of `redis-server` and of a "
-    "Parley node, and a test checks that it is current. "
-    "[Compatibility testing](../testing/redis-compatibility.md) describes how the replies are "
-    "compared.",
+    "has it. Before you move an application, look up the commands that it sends. "
+    "`INFO commandstats` on your Redis server lists them.",
     "Of the {total} commands, {supported} are supported, {different} are supported with a "
-    "[difference](#differences), and {missing} are missing. A command counts as different if it "
-    "[lacks a subcommand](#missing-subcommands). "
-    "The counts are those of the latest "
-    "[cluster version](../upgrading.md#later-upgrades), and the [limits](redis.md#limits) apply to "
-    "every command.",
+    "[difference](#differences), and {missing} are missing. A command also counts as different if "
+    "it [lacks a subcommand](#missing-subcommands). The counts are those of a "
+    "[fully upgraded cluster](../upgrading.md#later-upgrades), and the [limits](redis.md#limits) "
+    "apply to every command.",
+    "`./dev redis commands` generates this page from the replies of `redis-server` and of a Parley "
+    "node. [Compatibility testing](../../tests/compatibility/README.md) describes how the replies "
+    "are compared.",
 )
 
 
@@ -101,7 +101,11 @@ def generate(redis: int, parley: int) -> str:
             lines.append(f"| {code([one.name])} | {code(one.missing_subcommands)} |")
     added = code([name for name in ours if name not in theirs])
     lines += ["", "## Further commands", ""]
-    lines += wrapped(f"Parley also has {added}. `COMMAND DOCS` describes each of them.")
+    lines += wrapped(
+        "These commands come from [later versions of Redis and Valkey](redis-data.md), or are "
+        "Parley's own. Most of those that begin with `PARLEY.` are internal. `COMMAND DOCS` "
+        f"describes each of them: {added}."
+    )
     return "\n".join(lines) + "\n"
 
 
