@@ -8,6 +8,16 @@
 # The folder `cluster` is the one that `parley init` writes, with all keys. Each node has a folder
 # of its own name, which stands for /etc/parley and /var/lib/parley on its host. Node rN has the
 # address 127.0.0.N, and the ports 770N (links), 970N (HTTP) and 670N (Redis).
+#
+# It needs parley, curl and redis-cli. To rehearse, replace the runbooks' commands for real hosts:
+#
+#   sudo parley ... on the host of r1      on r1 parley ...
+#   a command in the folder `cluster`      on cluster parley ...
+#   scp and tar of a bundle                unpack_bundle r1 [PART...]
+#   systemctl start or stop parley@r1      start_node r1, stop_node r1
+#   /var/lib/parley                        data
+#   the loss of a machine                  destroy_node r1
+#   reading data that you know             check_writes r1
 
 practice_dir=$(mktemp -d)
 cd "$practice_dir" || return
