@@ -14,11 +14,12 @@ constexpr std::int64_t hour = 3'600'000 * millisecond;
 
 constexpr parley_field deployment_fields[] = {
     {"name", type_name, 1, nullptr, 0, 0,
-     "Name of the deployment; every signature and MAC covers it."},
+     "Name of the deployment; every signature and MAC covers it, so it can never change."},
     {"data_dir", type_path, 1, nullptr, 0, 0,
-     "Directory for stores and keys, with one subdirectory per node."},
+     "Directory for the nodes' data and keys, with one subdirectory per node."},
     {"allow_founding", PARLEY_FIELD_BOOL, 0, "true", 0, 0,
-     "Whether nodes without data may found a new cluster. Set it to false once in service."},
+     "Whether nodes without data may found a new cluster. Set it to false in every host's file "
+     "once the cluster is in service. A node reads it when it starts."},
     {"spread_leaders", PARLEY_FIELD_BOOL, 0, "true", 0, 0,
      "Whether the leaders of objects with the same members are spread evenly over them."},
 };
@@ -48,7 +49,7 @@ constexpr parley_field link_fields[] = {
     {"private", PARLEY_FIELD_BOOL, 0, "false", 0, 0,
      "No third party can read or write on this link (same host, cable or tunnel)."},
     {"clock_drift_max", type_drift, 0, "200000ppm", 0, 1'000'000,
-     "How much faster one end's clock may run than the other's."},
+     "How much faster one end's clock may run than the other's. Read leases rely on this bound."},
 };
 
 constexpr parley_field authentication_fields[] = {
@@ -135,13 +136,15 @@ constexpr parley_field instance_field{
     "0",
     0,
     limits::instances_count_max,
-    "Its number in logs and messages; 0 takes it from the data directory, or from its position."};
+    "The number that identifies it in stored data and in messages, which can never change. 0 "
+    "takes the number from the data directory, or else from the position in the file."};
 
 constexpr parley_field object_fields[] = {
     {"name", type_name, 1, nullptr, 0, 0, "Name of the object, unique in the deployment."},
     {"type", type_plugin, 1, nullptr, 0, 0,
      "Object plugin or { source, ado }, which defines the methods and the state."},
-    {"members", type_groups, 1, nullptr, 0, 0, "Replicas, in protocol order."},
+    {"members", type_groups, 1, nullptr, 0, 0,
+     "The voting replicas, in the order that the protocol uses."},
     {"learners", type_groups, 0, "[]", 0, 0,
      "Nodes that replicate the object but do not count towards any quorum."},
     {"standby", type_groups, 0, "[]", 0, 0, "Nodes that host the object and can replace a member."},
@@ -150,8 +153,9 @@ constexpr parley_field object_fields[] = {
     {"backend", type_plugin, 1, nullptr, 0, 0,
      "Consensus backend plugin, or { source = \"FILE.mommie\" } to interpret a program."},
     {"configuration", PARLEY_FIELD_STRING, 0, "", 0, 0,
-     "Object of type oracle that decides this object's members or detects their failures."},
-    {"store", type_plugin, 1, nullptr, 0, 0, "Store plugin of each replica."},
+     "Object of type oracle that decides this object's members. With multi_paxos, it is the "
+     "Oracle of a hierarchy, which then replaces failed members."},
+    {"store", type_plugin, 1, nullptr, 0, 0, "Storage plugin of each replica."},
     instance_field,
 };
 
@@ -159,7 +163,9 @@ constexpr parley_field program_fields[] = {
     {"name", type_name, 1, nullptr, 0, 0, "Name of the program, unique in the deployment."},
     {"source", type_path, 0, "", 0, 0,
      "A .mommie or .pf file to interpret; an alternative to `use`."},
-    {"use", type_name, 0, "", 0, 0, "A program plugin; an alternative to `source`."},
+    {"use", type_name, 0, "", 0, 0,
+     "A compiled program plugin; an alternative to `source`. Nodes that interpret a program can "
+     "run together with nodes that have compiled it."},
     {"constants", type_constants, 0, "{}", 0, 0,
      "The program's constants; give a set of principals as the name of a group."},
     {"requires", type_path, 0, "", 0, 0,
@@ -167,7 +173,8 @@ constexpr parley_field program_fields[] = {
     {"component", type_plugin, 0, "", 0, 0,
      "Component plugin that implements the application side."},
     {"store", type_plugin, 0, nullptr, 0, 0,
-     "Store plugin of each node, for state that must survive a crash."},
+     "Storage plugin of each node, for state that must survive a crash. A .pf program needs one "
+     "only for [durable] properties."},
     {"topology", type_name, 0, "", 0, 0, "Name of the [[topology]] that a .pf program runs on."},
     {"feeds", type_constants, 0, "{}", 0, 0,
      "Outputs that are inputs of other programs: OUTPUT = \"PROGRAM.INPUT\"."},
@@ -187,14 +194,15 @@ constexpr parley_field dapp_fields[] = {
 };
 
 constexpr parley_field topology_fields[] = {
-    {"name", type_name, 1, nullptr, 0, 0, "Name of the topology, unique in the deployment."},
-    {"use", type_name, 1, nullptr, 0, 0, "Topology plugin."},
+    {"name", type_name, 1, nullptr, 0, 0,
+     "Name by which programs refer to this topology, unique in the deployment."},
+    {"use", type_name, 1, nullptr, 0, 0, "Topology plugin that carries the programs' values."},
     {"fanout", PARLEY_FIELD_INT, 0, "8", 2, 64,
      "Maximum number of members of an entity (a group in the hierarchy)."},
     {"period", PARLEY_FIELD_DURATION, 0, "100ms", millisecond / 10, hour,
      "Interval between the rounds that a leader starts."},
     {"token_size_max", PARLEY_FIELD_SIZE, 0, "3KiB", 256, 60 << 10,
-     "Maximum size of a token; sets are truncated to fit."},
+     "Maximum size of a token, the message of a round; sets are truncated to fit."},
 };
 
 constexpr parley_field oracle_fields[] = {
@@ -203,26 +211,29 @@ constexpr parley_field oracle_fields[] = {
     {"members", type_groups, 0, "[]", 0, 0,
      "The Oracle's replicas; the default is the first principal."},
     {"backend", type_plugin, 0, "multi_paxos", 0, 0, "Consensus backend plugin."},
-    {"store", type_plugin, 0, "journal", 0, 0, "Store plugin of each replica."},
+    {"store", type_plugin, 0, "journal", 0, 0, "Storage plugin of each replica."},
     {"configuration", PARLEY_FIELD_STRING, 0, "", 0, 0,
      "As in [[object]]: set it to \"oracle\" to replace the Oracle's own failed replicas."},
     {"domain", PARLEY_FIELD_INT, 0, "0", 0, 65'536,
      "Give each block of this many consecutive principals its own Oracle below this one; 0 uses a "
      "single Oracle."},
     {"detector", type_constants, 0, "{}", 0, 0,
-     "Failure detector settings: lease, heartbeat and silence_min, as for object type oracle."},
+     "Failure detector settings: lease, heartbeat, silence_min and replace_after, as for object "
+     "type oracle."},
 };
 
 constexpr parley_field limits_fields[] = {
     // Less than a backend's message would keep it from ever going on.
     {"frame_size_max", PARLEY_FIELD_SIZE, 0, "16MiB", std::int64_t{4} << 20,
-     static_cast<std::int64_t>(limits::frame_size_max), "Largest frame sent or accepted."},
+     static_cast<std::int64_t>(limits::frame_size_max),
+     "Largest frame (message between nodes) that a node sends or accepts."},
     {"link_queue_size_max", PARLEY_FIELD_SIZE, 0, "64MiB", 65'536,
      static_cast<std::int64_t>(limits::link_queue_bytes_max),
      "Maximum number of bytes queued for one peer."},
     {"publications_count_max", PARLEY_FIELD_INT, 0, "65536", 16,
      static_cast<std::int64_t>(limits::publications_count_max),
-     "Maximum number of unfinished publications per node."},
+     "Maximum number of a node's statements that may await delivery. They wait for as long as a "
+     "recipient is down."},
 };
 
 constexpr parley_field log_fields[] = {
@@ -261,7 +272,7 @@ constexpr parley_field backup_fields[] = {
 
 constexpr parley_field keys_fields[] = {
     {"epoch", PARLEY_FIELD_INT, 0, "1", 1, 1'000'000,
-     "Key generation number; raise it to replace all keys."},
+     "The key epoch, which numbers the set of keys in use. `parley keys rotate` raises it."},
     {"directory", type_path, 0, "", 0, 0,
      "Directory for keys and certificates; the default is `keys` in the data directory."},
 };
@@ -317,31 +328,48 @@ constexpr parley_field resp_fields[] = {
 };
 
 constexpr CoreTable all_tables[] = {
-    {"deployment", TableForm::Table, true, deployment_fields, "Identity."},
-    {"plugins", TableForm::Table, false, plugins_fields, "Plugin files."},
+    {"deployment", TableForm::Table, true, deployment_fields,
+     "The name of the cluster, and where its nodes keep their data."},
+    {"plugins", TableForm::Table, false, plugins_fields,
+     "Where nodes find your own plugins, and how long a call of one may take."},
     {"principals", TableForm::NamedTables, true, principal_fields,
-     "The nodes and their listen addresses, one line per node."},
-    {"groups", TableForm::NamedLists, false, {}, "Named sets of principals and groups."},
-    {"link", TableForm::Array, false, link_fields, "Links between nodes; the first match wins."},
+     "The nodes, each with a name of your choice and its addresses."},
+    {"groups",
+     TableForm::NamedLists,
+     false,
+     {},
+     "Names for sets of nodes. Each is a list of principals and other groups."},
+    {"link", TableForm::Array, false, link_fields,
+     "The transport between pairs of nodes. The first rule that matches a pair applies."},
     {"authentication", TableForm::Array, false, authentication_fields,
-     "How recipients authenticate statements; the first match wins."},
+     "How a node authenticates the statements (messages) of another. Every pair that "
+     "communicates needs a rule, and the first rule that matches applies."},
     {"non_repudiation", TableForm::Array, false, non_repudiation_fields,
-     "How statements are signed for third parties (auditors); the first match wins."},
+     "How statements are signed if a third party (an auditor) must be able to verify them. The "
+     "first rule that matches applies."},
     {"dissemination", TableForm::Array, false, dissemination_fields,
-     "Which recipients a publication is sent to first; the first match wins."},
-    {"object", TableForm::Array, false, object_fields, "Replicated objects."},
-    {"program", TableForm::Array, false, program_fields, "Programs."},
-    {"dapp", TableForm::Array, false, dapp_fields, "Procedures over several objects."},
-    {"limits", TableForm::Table, false, limits_fields, "Bounds."},
-    {"log", TableForm::Table, false, log_fields, "Messages."},
-    {"trace", TableForm::Table, false, trace_fields, "Trace file."},
-    {"keys", TableForm::Table, false, keys_fields, "Key files."},
+     "How statements travel, and which recipients get them first. The first rule that matches "
+     "applies."},
+    {"object", TableForm::Array, false, object_fields,
+     "A replicated object, such as the key-value store."},
+    {"program", TableForm::Array, false, program_fields,
+     "A protocol that is written as a .mommie or .pf program."},
+    {"dapp", TableForm::Array, false, dapp_fields,
+     "A DApp, which is a set of procedures that call several objects."},
+    {"limits", TableForm::Table, false, limits_fields, "Limits on the messages between nodes."},
+    {"log", TableForm::Table, false, log_fields, "The log that a node writes to standard error."},
+    {"trace", TableForm::Table, false, trace_fields, "The recording that `parley replay` reads."},
+    {"keys", TableForm::Table, false, keys_fields,
+     "The keys with which nodes authenticate each other."},
     {"tls", TableForm::Table, false, tls_fields, "Certificates of the links between nodes."},
-    {"check", TableForm::Table, false, check_fields, "Online checking."},
+    {"check", TableForm::Table, false, check_fields,
+     "The checks that a node performs while it runs."},
     {"backup", TableForm::Table, false, backup_fields, "Continuous backup."},
-    {"resp", TableForm::Table, false, resp_fields, "Redis protocol."},
+    {"resp", TableForm::Table, false, resp_fields,
+     "The Redis port, which needs `object` or `serve`. RESP is the protocol of Redis."},
     {"topology", TableForm::Array, false, topology_fields, "How values travel in a hierarchy."},
-    {"oracle", TableForm::Table, false, oracle_fields, "The membership service."},
+    {"oracle", TableForm::Table, false, oracle_fields,
+     "The Oracle, which is the service that tracks the members of hierarchies."},
 };
 
 constexpr std::string_view references_forms[] = {"digest", "nested"};

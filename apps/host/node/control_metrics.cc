@@ -184,8 +184,9 @@ void add_comparison_metrics(MetricsText& out, const DivergenceGuard& guard,
   });
   for_each_comparison([&](const std::string& object, const StateComparison& comparison) {
     if (comparison.result().position == 0) return;
-    out.gauge("parley_state_comparison_age_seconds", "The time since that comparison began.",
-              {{"object", object}}, Seconds{comparison.result_age()}.count());
+    out.gauge("parley_state_comparison_age_seconds",
+              "The time since the latest comparison of the replicas began.", {{"object", object}},
+              Seconds{comparison.result_age()}.count());
   });
   for_each_comparison([&](const std::string& object, const StateComparison& comparison) {
     out.counter("parley_state_digest_seconds_total", "The time spent digesting this replica.",

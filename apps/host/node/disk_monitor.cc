@@ -70,7 +70,9 @@ void DiskMonitor::add_metrics(MetricsText& out, DiskControl& control) const {
     if (space_.capacity > 0) out.gauge(name, help, {}, static_cast<double>(value));
   };
   gauge("parley_disk_size_bytes", "The size of the data directory's file system.", space_.capacity);
-  gauge("parley_disk_free_bytes", "Its free space, without the node's reserve.", space_.free);
+  gauge("parley_disk_free_bytes",
+        "The free space of the data directory's file system, without the node's reserve.",
+        space_.free);
   gauge("parley_disk_reserve_bytes", "The space that the node holds in its reserve.", space_.held);
   gauge("parley_disk_needed_bytes",
         "The free or reserved space below which the node takes no more data.",
