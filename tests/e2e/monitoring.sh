@@ -2,8 +2,8 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Checks the Prometheus configuration and the rules, runs the rules' tests, and checks that a node's
-# /metrics is well formed and has every metric that a rule names. tests/e2e/monitor tests the
-# dashboards and the runbook.
+# /metrics is well formed, has every metric that a rule names, and has none that the reference
+# lacks. tests/e2e/monitor tests the dashboards and the runbook.
 # Usage: monitoring.sh SOURCE_DIR BUILD_DIR
 set -euo pipefail
 
@@ -12,7 +12,7 @@ parley=$(readlink -f "$2")/bin/parley
 monitoring=$source_dir/monitoring
 
 if ! command -v promtool >/dev/null; then
-  echo "skipped: there is no promtool; ./dev test installs it (Debian package prometheus)" >&2
+  echo "skipped: there is no promtool; ./dev test --all installs it (Debian package prometheus)" >&2
   exit 1
 fi
 
@@ -88,6 +88,18 @@ check_names() {
   ((missing == 0)) || fail "they name what does not exist"
 }
 
+# The reference is generated from the source, which could declare a metric in a way that the
+# generator overlooks. It cannot list the counters of a program's transitions.
+check_reference() {
+  local name type
+  while read -r _ _ name type; do
+    grep -qE "^# HELP $name .* fired\.$" "$scratch/metrics" ||
+      grep -qF "| \`$name\` | $type |" "$source_dir/docs/reference/metrics.md" ||
+      grep -qF "| \`$name\` |" "$source_dir"/docs/reference/metrics/*.md ||
+      fail "docs/reference lacks the $type $name; see tests/e2e/references/README.md"
+  done < <(grep '^# TYPE' "$scratch/metrics" | sort -u)
+}
+
 # Only the leader exports the lag of its followers, and any node may be the leader.
 gather_leader() {
   local tenths
@@ -114,4 +126,5 @@ gather kv 127.0.0.1:9411 true --follow
 gather reliable_broadcast 127.0.0.1:9471 true
 gather coordinated_phases 127.0.0.1:9491 true
 check_names
+check_reference
 echo "ok: $(grep -h '^# TYPE' "$scratch/metrics" | sort -u | wc -l) families of metrics"
