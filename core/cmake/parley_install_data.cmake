@@ -30,7 +30,7 @@ install(DIRECTORY configs docs monitoring DESTINATION share/parley COMPONENT run
         PATTERN packaging EXCLUDE PATTERN *_test.yml EXCLUDE)
 install(DIRECTORY apps/examples DESTINATION share/parley/apps COMPONENT runtime)
 install(DIRECTORY apps/parley/editor DESTINATION share/parley/apps/parley COMPONENT runtime)
-parley_glob(readmes RECURSE plugins/README.md oracle/README.md)
+parley_glob(readmes RECURSE apps/*.md core/*.md oracle/*.md plugins/*.md tests/*.md)
 foreach(readme ${readmes})
   cmake_path(RELATIVE_PATH readme BASE_DIRECTORY ${PROJECT_SOURCE_DIR})
   cmake_path(GET readme PARENT_PATH folder)

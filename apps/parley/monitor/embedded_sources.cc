@@ -1,11 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/parley/monitor/embedded_sources.h"
 
+#include <span>
+
 #include "core/base/assert.h"
+#include "parley_guide.h"
 #include "parley_monitor_page.h"
 #include "parley_monitoring_json.h"
 #include "parley_monitoring_yaml.h"
 #include "parley_operating.h"
+#include "parley_reference.h"
 #include "parley_runbooks.h"
 
 namespace parley {
@@ -24,12 +28,14 @@ std::string_view shipped_monitoring_file(std::string_view path) {
 
 std::map<std::string, std::string_view> operator_documents() {
   std::map<std::string, std::string_view> documents;
-  for (const EmbeddedFile& file : embedded_runbooks) {
-    documents.emplace("runbooks/" + std::string{file.path}, file.text);
-  }
-  for (const EmbeddedFile& file : embedded_operating) {
-    documents.emplace("operating/" + std::string{file.path}, file.text);
-  }
+  const auto add = [&](const std::string& folder, std::span<const EmbeddedFile> files) {
+    for (const EmbeddedFile& file : files)
+      documents.emplace(folder + std::string{file.path}, file.text);
+  };
+  add("guide/", embedded_guide);
+  add("operating/", embedded_operating);
+  add("reference/", embedded_reference);
+  add("runbooks/", embedded_runbooks);
   return documents;
 }
 

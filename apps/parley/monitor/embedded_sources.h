@@ -12,7 +12,7 @@ namespace parley {
 /// Precondition: `path` names a .yml or .json file below monitoring/.
 std::string_view shipped_monitoring_file(std::string_view path);
 
-/// The Markdown of docs/runbooks and docs/operating, by path below docs/.
+/// The Markdown of the guide, the references and the operator's pages, by path below docs/.
 std::map<std::string, std::string_view> operator_documents();
 
 /// The files of page/, by name.

@@ -83,8 +83,22 @@ std::string link_tag(const std::string& from, const std::string& target, const D
   return "<a title=\"See " + ("docs" / folder / file).lexically_normal().string() + "\">";
 }
 
+/// Removes the comments that tell the test of the manual how to run its examples. The renderer
+/// escapes all HTML, so it would show them as text.
+std::string without_comments(std::string_view markdown) {
+  std::string kept;
+  bool in_comment = false;
+  std::istringstream lines{std::string{markdown}};
+  for (std::string line; std::getline(lines, line);) {
+    in_comment = in_comment || line.starts_with("<!--");
+    if (!in_comment) kept.append(line).append("\n");
+    if (line.ends_with("-->")) in_comment = false;
+  }
+  return kept;
+}
+
 std::string document_page(const std::string& path, const Documents& documents) {
-  const std::string_view markdown = documents.at(path);
+  const std::string markdown = without_comments(documents.at(path));
   std::string html;
   const auto append = [](const MD_CHAR* text, MD_SIZE size, void* out) {
     static_cast<std::string*>(out)->append(text, size);
@@ -100,7 +114,7 @@ std::string document_page(const std::string& path, const Documents& documents) {
   std::string body;
   std::istringstream lines{html};
   for (std::string line; std::getline(lines, line);) body += with_anchor(line) + '\n';
-  const std::string_view first_line = markdown.substr(0, markdown.find('\n'));
+  const std::string first_line = markdown.substr(0, markdown.find('\n'));
   return html_page(replace_each(first_line, "# ", "Parley: "), body);
 }
 

@@ -162,6 +162,10 @@ class PanelsTest : public MonitorTest {
     }
     ASSERT_EQ(url, prometheus_ + "/user/runbooks/alerts.html#parleynodedown");
     EXPECT_THAT(fetch(url), HasSubstr("id=\"parleynodedown\""));
+    EXPECT_THAT(fetch(prometheus_ + "/user/reference/conditions.html"), HasSubstr("data_lost"));
+    const std::string runbook = fetch(prometheus_ + "/user/runbooks/replace-node.html");
+    EXPECT_THAT(runbook, HasSubstr("$ parley"));
+    EXPECT_EQ(runbook.find("&lt;!--"), std::string::npos) << "the marks of examples are visible";
   }
 
   std::string file() const { return path("deployment.toml"); }
