@@ -1,54 +1,40 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Folders select the sources. A folder belongs to the first target that names it or a parent of it.
+# A library spans several layers, because only the files of one target can be compiled together.
+# tests/tidy keeps the layers apart.
 
 parley_add_library(parley_text text PURE LIBRARIES parley_core_text)
 
-# The translations to C++, to TLA+ and to the checker's model, which no node needs.
-parley_add_library(parley_emitters lang/cpp lang/tla lang/*/cpp lang/*/tla lang/ado/model PURE
-  LIBRARIES parley_lang)
+# The translations to C++, to TLA+, to SMT and to the checker's model, which no node needs.
+parley_add_library(parley_emitters lang/cpp lang/tla lang/*/cpp lang/*/tla lang/ado/model
+  lang/prover lang/ado/proof PURE LIBRARIES parley_lang)
 parley_set_optimization(parley_emitters ${PARLEY_LESS_OPTIMIZED})
-parley_add_library(parley_prover lang/prover lang/ado/proof PURE LIBRARIES parley_emitters)
-parley_set_optimization(parley_prover ${PARLEY_LESS_OPTIMIZED})
-parley_add_library(parley_dapp lang/dapp PURE LIBRARIES parley_kernel parley_objects parley_lang)
+parley_add_library(parley_dapp lang/dapp PURE LIBRARIES parley_kernel parley_lang)
 # The host with the languages linked in, for the `parley` command and for tests.
 parley_add_library(parley_host lang/module
-  LIBRARIES parley_dapp parley_lang parley_program_checkers parley_driver)
+  LIBRARIES parley_dapp parley_lang parley_driver)
 target_link_options(parley_host INTERFACE -Wl,--undefined=parley_languages)
 parley_set_optimization(parley_host ${PARLEY_LESS_OPTIMIZED})
 parley_add_library(parley_lang lang PURE LIBRARIES parley_api parley_text)
 # The front ends run once for a program, unlike the interpreters.
 parley_optimize_folders("${PARLEY_LESS_OPTIMIZED}" lang/*/front)
 
-parley_add_library(parley_trace checkers/trace PURE LIBRARIES parley_kernel)
-parley_add_library(parley_service service PURE LIBRARIES parley_kernel parley_objects parley_text)
-parley_add_library(parley_program_checkers checkers/program PURE LIBRARIES parley_trace parley_pool)
-parley_add_library(parley_checkers checkers PURE LIBRARIES parley_trace parley_objects)
-parley_add_library(parley_assembly assembly PURE
-  LIBRARIES parley_trace parley_service parley_pool parley_hierarchy)
-target_link_libraries(parley_assembly PRIVATE PkgConfig::libzstd)
-# Unlike the runners, the tables are built once.
-parley_optimize_folders("${PARLEY_LESS_OPTIMIZED}" assembly)
-parley_add_library(parley_control control PURE LIBRARIES parley_assembly)
-target_link_libraries(parley_control PRIVATE fmt::fmt)
+parley_add_library(parley_checkers checkers PURE LIBRARIES parley_kernel)
+# What serves a call, from the Redis protocol to the runners. It has no sockets.
+parley_add_library(parley_service service kv assembly/runners PURE
+  LIBRARIES parley_checkers parley_text parley_hierarchy)
+# What builds a node's tables and controls the node. It serves no call, so it is less optimized.
+parley_add_library(parley_control assembly control PURE LIBRARIES parley_service)
+target_link_libraries(parley_control PRIVATE fmt::fmt PkgConfig::libzstd)
 parley_set_optimization(parley_control ${PARLEY_LESS_OPTIMIZED})
-
-# The Redis port: the sockets, and the protocol without them.
-parley_add_library(parley_resp_port host/redis LIBRARIES parley_resp parley_driver)
-parley_add_library(parley_resp kv PURE LIBRARIES parley_service)
-
-# From a deployment file to a running host, for the command and for parley::node.
-parley_add_library(parley_opening host/startup LIBRARIES parley_resp_port fmt::fmt)
-parley_set_optimization(parley_opening ${PARLEY_LESS_OPTIMIZED})
 
 # The host without the languages. Its first part serves no call, so it is less optimized.
 parley_add_library(parley_management host/admin host/dashboard host/deployment host/keys
-  host/revision
+  host/revision host/startup
   LIBRARIES parley_driver)
 parley_set_optimization(parley_management ${PARLEY_LESS_OPTIMIZED})
-parley_add_library(parley_driver host
-  LIBRARIES parley_assembly parley_checkers parley_loader parley_management parley_control
-            parley_text)
+parley_add_library(parley_driver host LIBRARIES parley_control parley_loader parley_management)
 foreach(target parley_driver parley_management)
   target_link_libraries(${target}
     PRIVATE Boost::headers PkgConfig::botan tomlplusplus::tomlplusplus prometheus-cpp::core fmt::fmt
@@ -67,10 +53,9 @@ parley_skip_standard_headers(host/http/http_parser.cc)
 # The store suite simulates crashes on real directories. The rest of the lab is pure.
 parley_add_library(parley_store_suite lab/conformance/disk LIBRARIES parley_kernel parley_lab)
 # Replay is a library of its own, so that the host's tests do not have to build the whole lab.
-parley_add_library(parley_replay lab/replay PURE LIBRARIES parley_trace parley_hierarchy)
+parley_add_library(parley_replay lab/replay PURE LIBRARIES parley_checkers parley_hierarchy)
 parley_add_library(parley_lab lab PURE
-  LIBRARIES parley_assembly parley_checkers parley_program_checkers parley_dapp parley_emitters
-            parley_replay parley_resp parley_control parley_store_suite)
+  LIBRARIES parley_control parley_dapp parley_emitters parley_replay parley_store_suite)
 # These suites have their own numbers of members, seeds and steps, so each is compiled alone.
 foreach(suite authenticator backend branches component contention disseminator object program
               rehearsal topology)
@@ -102,10 +87,12 @@ set(embedded ${PROJECT_BINARY_DIR}/generated/parley_templates.h
 # What `parley monitor` writes. Only one source includes it, so that an edit recompiles little.
 parley_embed(monitoring_yaml ${PROJECT_SOURCE_DIR}/monitoring yml)
 parley_embed(monitoring_json ${PROJECT_SOURCE_DIR}/monitoring json)
-parley_embed(runbooks ${PROJECT_SOURCE_DIR}/docs/runbooks md)
-parley_embed(operating ${PROJECT_SOURCE_DIR}/docs/operating md)
+set(served_documents guide operating reference runbooks)
+foreach(folder ${served_documents})
+  parley_embed(${folder} ${PROJECT_SOURCE_DIR}/docs/${folder} md)
+endforeach()
 parley_embed(monitor_page ${CMAKE_CURRENT_SOURCE_DIR}/parley/monitor/page *)
-foreach(name monitor_page monitoring_yaml monitoring_json runbooks operating)
+foreach(name monitor_page monitoring_yaml monitoring_json ${served_documents})
   list(APPEND embedded ${PROJECT_BINARY_DIR}/generated/parley_${name}.h)
 endforeach()
 set_property(SOURCE parley/monitor/embedded_sources.cc PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
@@ -114,20 +101,19 @@ add_dependencies(generated_headers parley_api_digest)
 include(host/dashboard/embed_page.cmake)
 include(lang/module/module.cmake)
 
-parley_add_library(parley_simulation parley/campaign LIBRARIES parley_host parley_lab parley_opening)
+parley_add_library(parley_simulation parley/campaign LIBRARIES parley_host parley_lab)
 parley_add_library(parley_traces parley/traces LIBRARIES parley_host parley_lab)
 # The language server.
 parley_add_library(parley_language parley/language
   LIBRARIES parley_host nlohmann_json::nlohmann_json)
 
 parley_sanitize_unoptimized(parley_driver parley_management parley_host parley_emitters
-  parley_replay parley_store_suite parley_language parley_traces parley_simulation parley_resp_port
-  parley_opening)
+  parley_replay parley_store_suite parley_language parley_traces parley_simulation)
 
 # The command is two programs: `parley` has every verb, and `parley_node` those that a server needs.
 parley_take_sources(command_sources parley/server)
 add_library(parley_command OBJECT ${command_sources})
-target_link_libraries(parley_command PUBLIC parley_opening parley_commit CLI11::CLI11)
+target_link_libraries(parley_command PUBLIC parley_driver parley_commit CLI11::CLI11)
 
 parley_take_sources(node_sources parley/node)
 add_executable(parley_node ${node_sources})
@@ -135,7 +121,7 @@ add_subdirectory(libraries)
 parley_take_sources(parley_sources parley)
 add_executable(parley ${parley_sources})
 add_dependencies(parley generated_headers)
-target_link_libraries(parley PRIVATE parley_prover parley_simulation parley_traces parley_language
+target_link_libraries(parley PRIVATE parley_simulation parley_traces parley_language
   parley_client_objects object_oracle_objects nlohmann_json::nlohmann_json PkgConfig::md4c)
 parley_precompile_headers(parley <CLI/CLI.hpp> ${PARLEY_STANDARD_HEADERS})
 add_executable(parley::command ALIAS parley)

@@ -22,9 +22,7 @@ target_include_directories(parley_api INTERFACE $<BUILD_INTERFACE:${generated}>)
 add_dependencies(parley_api parley_api_digest)
 add_library(parley::api ALIAS parley_api)
 
-parley_add_library(parley_kernel kernel PURE LIBRARIES parley_api)
-parley_add_library(parley_objects objects PURE LIBRARIES parley_api)
-parley_add_library(parley_pool pool PURE LIBRARIES parley_api)
+parley_add_library(parley_kernel kernel objects pool PURE LIBRARIES parley_api)
 parley_add_library(parley_core_text text PURE LIBRARIES parley_base)
 
 parley_add_library(parley_loader loader LIBRARIES parley_kernel parley_core_text)

@@ -96,11 +96,17 @@ list(FILTER fuzz_sources EXCLUDE REGEX "libfuzzer_main")
 add_library(parley_fuzz STATIC ${fuzz_sources})
 # It has a constant of the same name as one of frame_fuzzer.cc.
 set_property(SOURCE fuzz/trace_fuzzer.cc PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
-target_link_libraries(parley_fuzz PUBLIC parley_host parley_resp parley_language parley_traces
-  parley_fixtures)
+target_link_libraries(parley_fuzz PUBLIC parley_driver parley_directories)
 parley_link_plugins(parley_fuzz object_kv)
-parley_set_optimization(parley_fuzz ${PARLEY_LESS_OPTIMIZED})
-parley_sanitize_unoptimized(parley_fuzz)
+# These are apart, so that CI can build the server's fuzzers with ASan and without the lab.
+parley_glob(language_fuzz_sources fuzz/languages/*_fuzzer.cc fuzz/languages/table.cc)
+add_library(parley_language_fuzz STATIC ${language_fuzz_sources})
+target_link_libraries(parley_language_fuzz PUBLIC parley_fuzz parley_language parley_traces
+  parley_fixtures)
+foreach(library parley_fuzz parley_language_fuzz)
+  parley_set_optimization(${library} ${PARLEY_LESS_OPTIMIZED})
+  parley_sanitize_unoptimized(${library})
+endforeach()
 if(PARLEY_FUZZ)
   add_subdirectory(fuzz)
 endif()

@@ -15,7 +15,7 @@ parley_begin_test_program(core_tests JEMALLOC)
 parley_add_test(unit/base parley_base)
 parley_add_test(unit/api parley_lab)
 parley_add_test(unit/kernel parley_fixtures)
-parley_add_test(unit/objects parley_lab)
+parley_add_test(unit/objects parley_kernel)
 parley_add_test(unit/pool parley_lab)
 parley_add_test(unit/assembly parley_fixtures PLUGINS object_kv)
 parley_add_test(unit/checkers parley_lab)
@@ -28,7 +28,7 @@ set(authenticators plain ideal hmac_sha256 ed25519 interactive ecdsa_p256 mac_ve
 list(TRANSFORM authenticators PREPEND authenticator_)
 parley_add_test(unit/plugins/authenticator parley_fixtures PLUGINS ${authenticators})
 parley_add_test(unit/plugins/disseminator parley_kernel PLUGINS disseminator_optimistic_quorum)
-parley_add_test(unit/plugins/object parley_kernel parley_objects
+parley_add_test(unit/plugins/object parley_kernel
   PLUGINS object_register object_kv object_queue object_lock)
 parley_add_test(unit/plugins/topology parley_lab PLUGINS ${topologies})
 parley_add_test(unit/plugins/store parley_lab
@@ -67,11 +67,11 @@ parley_add_test(unit/host parley_host parley_replay parley_language)
 parley_add_test(unit/dashboard parley_host)
 parley_add_test(unit/health parley_driver)
 parley_add_test(unit/tls parley_driver OpenSSL::SSL)
-parley_add_test(unit/kv parley_resp_port OpenSSL::SSL PLUGINS object_kv)
+parley_add_test(unit/kv parley_driver OpenSSL::SSL PLUGINS object_kv)
 
 # A program of its own, because it replaces operator new.
 parley_begin_test_program(budget_tests)
-parley_add_test(unit/budget parley_resp_port PLUGINS object_kv)
+parley_add_test(unit/budget parley_driver PLUGINS object_kv)
 
 # Like an application, this program links only the shared libraries.
 parley_begin_test_program(library_tests)
@@ -100,18 +100,9 @@ parley_add_test(explore/backends parley_simulation
         backend_multi_paxos_CountsUnsyncedVote)
 parley_add_test(explore/command NEEDS parley ${plugins} backend_single_paxos_SmallerQuorum)
 
-# CI has time for a few seeds of each simulated cluster under ASan.
-if(PARLEY_SANITIZE MATCHES address AND TARGET simulation_tests)
-  foreach(cases FoundingTest OperatorTest.AnUpgraded RedisWorkloadTest.ASeedGivesTheSameRun
-          ApplySimulationTest.NodesLeaveAndReturn)
-    parley_add_command_test(sim_sample_${cases} sim 1800
-      COMMAND $<TARGET_FILE:simulation_tests> --gtest_filter=${cases}* NEEDS simulation_tests)
-    set_tests_properties(sim_sample_${cases} PROPERTIES FAIL_REGULAR_EXPRESSION "Running 0 tests")
-  endforeach()
-endif()
-
 parley_begin_test_program(fuzz_tests JEMALLOC)
 parley_add_test(fuzz/mutated parley_fuzz)
+parley_add_test(fuzz/languages parley_language_fuzz)
 parley_add_test(fuzz/programs parley_host parley_lab SOURCES ${compiled_programs})
 
 # The command on real files, and as real processes that are killed.
@@ -129,7 +120,7 @@ parley_add_test(e2e/monitor parley_processes NEEDS ${command})
 parley_add_test(e2e/run parley_processes parley::node NEEDS ${command} component_obliging)
 parley_add_test(e2e/tls parley_processes NEEDS ${command})
 find_library(hiredis_library hiredis)
-parley_add_test(e2e/kv parley_processes parley_resp OpenSSL::SSL
+parley_add_test(e2e/kv parley_processes parley_service OpenSSL::SSL
   $<$<BOOL:${hiredis_library}>:hiredis> PLUGINS object_kv NEEDS ${command})
 set(node parley)
 if(PARLEY_SANITIZE STREQUAL thread)  # See parley_for() in e2e/process.h.

@@ -27,7 +27,7 @@ set_target_properties(parley_client_library PROPERTIES LINKER_LANGUAGE CXX)
 
 parley_glob(node_sources node/*.cc)
 parley_add_public_library(node ${node_sources})
-target_link_libraries(parley_node_library PRIVATE parley_opening parley_client_objects)
+target_link_libraries(parley_node_library PRIVATE parley_driver parley_client_objects)
 parley_prefer_optimized_code(parley_node_library)
 # An application that builds Parley as a subproject may deploy a source.
 add_dependencies(parley_node_library parley_language_module)

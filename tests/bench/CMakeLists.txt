@@ -21,7 +21,7 @@ foreach(prefix core link)
   endif()
   add_executable(bench_${prefix} EXCLUDE_FROM_ALL ${sources} processes.cc)
   target_link_libraries(bench_${prefix} PRIVATE
-    parley_host parley_lab parley_resp benchmark::benchmark Boost::headers fmt::fmt Threads::Threads)
+    parley_host parley_lab benchmark::benchmark Boost::headers fmt::fmt Threads::Threads)
   add_dependencies(benchmarks bench_${prefix})
 endforeach()
 

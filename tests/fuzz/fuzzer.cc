@@ -9,7 +9,6 @@ namespace {
 constexpr std::array table = {
     Fuzzer{"frame", fuzz_frame, frame_seeds, 500'000},
     Fuzzer{"trace", fuzz_trace, trace_seeds, 500'000},
-    Fuzzer{"trace_check", fuzz_trace_check, trace_check_seeds, 20'000},
     Fuzzer{"input", fuzz_input, input_seeds, 500'000},
     Fuzzer{"elf_note", fuzz_elf_note, elf_note_seeds, 500'000},
     Fuzzer{"integer_set", fuzz_integer_set, integer_set_seeds, 500'000},
@@ -22,27 +21,17 @@ constexpr std::array table = {
     Fuzzer{"resp_session", fuzz_resp_session, resp_session_seeds, 20'000},
     Fuzzer{"rdb", fuzz_rdb, rdb_seeds, 50'000},
     Fuzzer{"deployment", fuzz_deployment, deployment_seeds, 50'000},
-    Fuzzer{"mommie", fuzz_mommie, mommie_seeds, 10'000},
-    Fuzzer{"properties", fuzz_properties, properties_seeds, 10'000},
-    Fuzzer{"language_server", fuzz_language_server, language_server_seeds, 20'000},
 };
 constexpr Fuzzer planted{"canary", fuzz_canary, canary_seeds, 500'000};
 
 }  // namespace
 
-std::span<const Fuzzer> fuzzers() {
+std::span<const Fuzzer> server_fuzzers() {
   return table;
 }
 
 const Fuzzer& canary() {
   return planted;
-}
-
-const Fuzzer* find(std::string_view name) {
-  for (const Fuzzer& fuzzer : table) {
-    if (name == fuzzer.name) return &fuzzer;
-  }
-  return name == planted.name ? &planted : nullptr;
 }
 
 }  // namespace parley::fuzz

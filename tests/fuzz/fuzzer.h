@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The fuzzers, as one table. An entry function takes any bytes, crashes on none,
+// The fuzzers, as two tables. An entry function takes any bytes, crashes on none,
 // and says whether they were accepted, refused, or broke a property. The same
 // entry runs under libFuzzer (PARLEY_FUZZ) and, in every ordinary build, under a
 // deterministic mutation of its seeds.
@@ -24,14 +24,12 @@ struct Fuzzer {
   std::uint64_t mutants;  ///< How many an ordinary test tries.
 };
 
-/// All but the canary; every one of them must hold.
-std::span<const Fuzzer> fuzzers();
+/// The decoders that every node runs. The others are in tests/fuzz/languages. All must hold.
+std::span<const Fuzzer> server_fuzzers();
+std::span<const Fuzzer> language_fuzzers();
 
 /// Has a planted bug. If it is not found, the harness finds nothing.
 const Fuzzer& canary();
-
-/// The fuzzer of that name, canary included; null when there is none.
-const Fuzzer* find(std::string_view name);
 
 int fuzz_frame(ByteView bytes);
 std::vector<Bytes> frame_seeds();

@@ -65,11 +65,11 @@ std::uint64_t resident_bytes(pid_t child) {
 bool read_all(int input, pid_t child, const ChildRequest& request, ChildReport& report) {
   constexpr std::chrono::milliseconds memory_poll_interval{10};
   std::string& output = report.output;
-  using Clock = std::chrono::steady_clock;
-  const auto deadline = Clock::now() + request.time_limit;
+  using std::chrono::steady_clock;
+  const auto deadline = steady_clock::now() + request.time_limit;
   char chunk[4096];
   for (;;) {
-    auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - Clock::now());
+    auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - steady_clock::now());
     if (left.count() <= 0) {
       report.failure = "ran for more than " + std::to_string(request.time_limit.count()) + " s";
       return false;

@@ -20,7 +20,7 @@ using mommie::check::PropertyResult;
 using mommie::check::Report;
 using mommie::check::StoryStatement;
 using mommie::check::StoryStep;
-using mommie::check::Violation;
+using CheckViolation = mommie::check::Violation;
 
 std::string per_second(std::uint64_t states, double seconds) {
   return fmt::format("{:.0f}", seconds > 0 ? static_cast<double>(states) / seconds : 0);
@@ -67,7 +67,7 @@ void write_line(JsonWriter& out, std::string_view source, const SourceSpan& span
   if (!file.empty()) out.key("file").text(file);
 }
 
-std::string violation_text(const Violation& violation, std::string_view source) {
+std::string violation_text(const CheckViolation& violation, std::string_view source) {
   if (!violation.described.empty()) return violation.described.front().second;
   const std::string name = violation.property != nullptr ? violation.property->name
                            : violation.in_bound          ? "a BOUND"
@@ -145,15 +145,15 @@ const char* violated_text(bool is_expected) {
   return is_expected ? "violated, as expected" : "violated";
 }
 
-std::string failures_text(const Violation& violation, std::string_view source) {
+std::string failures_text(const CheckViolation& violation, std::string_view source) {
   const char* word = violated_text(violation.is_expected);
   std::string text;
   if (violation.invariants.empty())
     text = fmt::format("{}: {}\n", word, violation_text(violation, source));
   for (const FailedInvariant& failure : violation.invariants) {
-    const Violation one{.fault = failure.undefined ? Fault::Undefined : Fault::Property,
-                        .property = failure.property,
-                        .undefined_at = failure.part};
+    const CheckViolation one{.fault = failure.undefined ? Fault::Undefined : Fault::Property,
+                             .property = failure.property,
+                             .undefined_at = failure.part};
     text +=
         fmt::format("{}: {}\n{}", word, violation_text(one, source), failure_text(failure, source));
   }
@@ -163,7 +163,7 @@ std::string failures_text(const Violation& violation, std::string_view source) {
   return text;
 }
 
-std::string story_text(const Violation& violation, std::string_view source) {
+std::string story_text(const CheckViolation& violation, std::string_view source) {
   std::string text;
   if (!violation.faulty.empty()) {
     text +=
@@ -194,7 +194,7 @@ void write_statements(JsonWriter& out, const std::vector<StoryStatement>& statem
   out.end_array();
 }
 
-void write_invariants(JsonWriter& out, const Violation& violation, std::string_view source) {
+void write_invariants(JsonWriter& out, const CheckViolation& violation, std::string_view source) {
   out.begin_array();
   for (const auto& [name, message] : violation.described) {
     if (violation.fault == Fault::Promise) break;
@@ -216,7 +216,7 @@ void write_invariants(JsonWriter& out, const Violation& violation, std::string_v
   out.end_array();
 }
 
-void write_violation(JsonWriter& out, const Violation& violation, std::string_view source) {
+void write_violation(JsonWriter& out, const CheckViolation& violation, std::string_view source) {
   out.begin_object();
   out.key("message").text(violation_text(violation, source));
   out.key("property");
@@ -267,7 +267,8 @@ void write_application(JsonWriter& out, const CheckReport& report) {
   }
   out.end_array();
   out.key("violations").begin_array();
-  for (const Violation& one : report.found.violations) write_violation(out, one, report.source);
+  for (const CheckViolation& one : report.found.violations)
+    write_violation(out, one, report.source);
   out.end_array();
 }
 

@@ -4,41 +4,19 @@
 #include <set>
 
 #include "core/base/digest.h"
-#include "tests/fuzz/mutation.h"
-#include "tests/support/repetitions.h"
+#include "tests/fuzz/expect_to_hold.h"
 
 namespace parley::fuzz {
-
-void PrintTo(const Fuzzer& fuzzer, std::ostream* out) {
-  *out << fuzzer.name;
-}
-
 namespace {
 
-constexpr std::uint64_t mutation_seed = 20'26;
+class FuzzerTest : public ::testing::TestWithParam<Fuzzer> {};
 
-class FuzzerTest : public testing::TestWithParam<Fuzzer> {};
-
-TEST_P(FuzzerTest, HoldsUnderMutation) {
-  Fuzzer fuzzer = GetParam();
-  fuzzer.mutants = repetitions(campaign_seeds(fuzzer.mutants));
-  const auto broken = run_mutated(fuzzer, mutation_seed);
-  EXPECT_FALSE(broken) << "property " << broken->property << " at iteration " << broken->iteration
-                       << ": " << to_hex(broken->input);
+TEST_P(FuzzerTest, HoldsForItsSeedsAndTheirMutants) {
+  expect_to_hold(GetParam());
 }
 
-// Goal: mutants start behind a decoder's first check, not in front of it.
-TEST_P(FuzzerTest, AcceptsItsSeeds) {
-  for (const Bytes& bytes : GetParam().seeds()) EXPECT_EQ(GetParam().run(bytes), accepted);
-}
-
-TEST_P(FuzzerTest, RefusesNothingAndNonsense) {
-  EXPECT_EQ(GetParam().run({}), refused);
-  EXPECT_EQ(GetParam().run(Bytes(1000, 0xFF)), refused);
-}
-
-INSTANTIATE_TEST_SUITE_P(All, FuzzerTest, testing::ValuesIn(fuzzers().begin(), fuzzers().end()),
-                         [](const auto& each) { return std::string(each.param.name); });
+INSTANTIATE_TEST_SUITE_P(Server, FuzzerTest, ::testing::ValuesIn(server_fuzzers()),
+                         ::testing::PrintToStringParamName());
 
 // Goal: a harness that finds nothing is itself found out.
 TEST(CanaryTest, ThePlantedBugIsFound) {
