@@ -3,7 +3,9 @@
 // Seeds of whole nodes, which must pass and must reach every coverage mark and condition.
 #include <gtest/gtest.h>
 
+#include <cstdlib>
 #include <fstream>
+#include <set>
 
 #include "apps/parley/campaign/plan_toml.h"
 #include "tests/sim/node/changing_cluster.h"
@@ -45,65 +47,114 @@ Plan lasting(FaultClass fault) {
   return plan;
 }
 
-void run_seeds(const Names& deployments, const Plan& plan, std::uint64_t seeds,
-               CampaignReport& report) {
-  const SimulatedDeployment lab =
-      changing_cluster(deployments, {.digest = false, .properties = false});
-  ASSERT_TRUE(lab.simulator->check(plan).ok());
-  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
-    const RunReport run = lab.simulator->run(plan, seed);
-    EXPECT_FALSE(run.violation) << ::testing::PrintToString(deployments) << ", seed " << seed
-                                << ": " << run.violation->message;
-    report.add(run);
-  }
+Plan with_faults(decltype(Plan::faults) faults, bool has_operator = true) {
+  Plan plan = node_plan();
+  plan.swarm = false;
+  plan.has_operator = plan.has_operator && has_operator;
+  plan.faults = std::move(faults);
+  return plan;
 }
 
-TEST(NodeCoverageTest, AllWorkloadsTogetherPassAndReachEveryMark) {
-  using enum FaultClass;
-  CampaignReport report;
-  Plan plan = node_plan();
-  run_seeds({"node/three"}, plan, 40, report);
-  run_seeds({"node/chain"}, plan, 20, report);
-  for (const FaultClass fault : {FailingDisk, OneWayLink, BitRot, DivergedReplica})
-    run_seeds({"node/three"}, lasting(fault), fault == FailingDisk ? 24 : 8, report);
-  run_seeds({"apply/program"}, lasting(Wiped), 2, report);
-  run_seeds({"apply/program", "apply/program"}, lasting(Wiped), 6, report);
-  run_seeds({"node/three", "node/chain", "node/replaced", "node/three"}, plan, 12, report);
-  plan.swarm = false;
-  plan.faults = {{.fault = FailingDisk, .every_ticks = 1'000},
-                 {.fault = CrashRestart, .every_ticks = 4'000}};
-  run_seeds({"node/three", "node/three"}, plan, 6, report);
-  run_seeds({"node/three", "node/three"}, lasting(OneWayLink), 6, report);
-  const std::string store = "apply/multi_paxos";
-  plan.faults = {{.fault = WrongDirectory, .every_ticks = 2'000, .lasts_ticks = {1'000, 8'000}},
-                 {.fault = WrongFile, .every_ticks = 4'000}};
-  run_seeds({store, "apply/chain"}, plan, 10, report);
-  // Such a long interval leaves the faults to the steps of the changes.
-  plan.faults = {{.fault = LongAbsence, .every_ticks = 1'000'000},
-                 {.fault = PowerFailure, .every_ticks = 1'000'000},
-                 {.fault = Wiped, .every_ticks = 1'000'000}};
-  run_seeds({store, store, "apply/five_members", "apply/other_members"}, plan, 24, report);
-  // Few other seeds postpone a rebuild, or fail to store a revision.
-  plan.has_operator = false;
-  plan.faults = {{.fault = DivergedReplica, .every_ticks = 500},
-                 {.fault = LongAbsence, .every_ticks = 3'000, .lasts_ticks = {8'000, 12'000}}};
-  run_seeds({"node/three"}, plan, 40, report);
-  plan.faults = {{.fault = FailingDisk, .every_ticks = 100, .lasts_ticks = {100, 400}}};
-  run_seeds({"node/three", "node/three"}, plan, 4, report);
+struct Workload {
+  Names deployments;
+  Plan plan;
+  std::uint64_t seeds = 0;
+};
 
-  Names marks = changing_cluster({"node/three"}).simulator->declared_notes(plan);
+constexpr std::size_t workload_count = 15;
+
+std::array<Workload, workload_count> workloads() {
+  using enum FaultClass;
+  const std::string three = "node/three";
+  const std::string store = "apply/multi_paxos";
+  const Plan failing_disks = with_faults({{.fault = FailingDisk, .every_ticks = 1'000},
+                                          {.fault = CrashRestart, .every_ticks = 4'000}});
+  const Plan mistakes =
+      with_faults({{.fault = WrongDirectory, .every_ticks = 2'000, .lasts_ticks = {1'000, 8'000}},
+                   {.fault = WrongFile, .every_ticks = 4'000}});
+  // Such a long interval leaves the faults to the steps of the changes.
+  const Plan at_steps = with_faults({{.fault = LongAbsence, .every_ticks = 1'000'000},
+                                     {.fault = PowerFailure, .every_ticks = 1'000'000},
+                                     {.fault = Wiped, .every_ticks = 1'000'000}});
+  // Few other seeds postpone a rebuild, or fail to store a revision.
+  const Plan rebuilds =
+      with_faults({{.fault = DivergedReplica, .every_ticks = 500},
+                   {.fault = LongAbsence, .every_ticks = 3'000, .lasts_ticks = {8'000, 12'000}}},
+                  false);
+  const Plan failing_writes =
+      with_faults({{.fault = FailingDisk, .every_ticks = 100, .lasts_ticks = {100, 400}}}, false);
+  return std::to_array<Workload>({
+      {{three}, node_plan(), 40},
+      {{"node/chain"}, node_plan(), 20},
+      {{three}, lasting(FailingDisk), 24},
+      {{three}, lasting(OneWayLink), 8},
+      {{three}, lasting(BitRot), 8},
+      {{three}, lasting(DivergedReplica), 8},
+      {{"apply/program"}, lasting(Wiped), 2},
+      {{"apply/program", "apply/program"}, lasting(Wiped), 6},
+      {{three, "node/chain", "node/replaced", three}, node_plan(), 12},
+      {{three, three}, failing_disks, 6},
+      {{three, three}, lasting(OneWayLink), 6},
+      {{store, "apply/chain"}, mistakes, 10},
+      {{store, store, "apply/five_members", "apply/other_members"}, at_steps, 24},
+      {{three}, rebuilds, 40},
+      {{three, three}, failing_writes, 4},
+  });
+}
+
+CampaignReport run_seeds(const Workload& workload) {
+  const SimulatedDeployment lab =
+      changing_cluster(workload.deployments, {.digest = false, .properties = false});
+  CampaignReport report;
+  if (!lab.simulator->check(workload.plan).ok()) return report;
+  for (std::uint64_t seed = 1; seed <= workload.seeds; ++seed)
+    report.add(lab.simulator->run(workload.plan, seed));
+  return report;
+}
+
+/// Each workload is a test of its own, so that a sanitizer's run can be split into short shards.
+/// The test of the marks uses the same reports.
+const CampaignReport& report_of(std::size_t workload) {
+  static std::array<std::optional<CampaignReport>, workload_count> reports;
+  std::optional<CampaignReport>& report = reports.at(workload);
+  if (!report) report = run_seeds(workloads().at(workload));
+  return *report;
+}
+
+class NodeWorkloadTest : public ::testing::TestWithParam<std::size_t> {};
+
+TEST_P(NodeWorkloadTest, EverySeedPasses) {
+  const Workload workload = workloads().at(GetParam());
+  const CampaignReport& report = report_of(GetParam());
+  SCOPED_TRACE(::testing::PrintToString(workload.deployments));
+  EXPECT_EQ(report.runs, workload.seeds) << "the simulator refuses the plan";
+  for (const RunReport& run : report.violations)
+    ADD_FAILURE() << "seed " << run.seed << ": " << run.violation->message;
+}
+
+INSTANTIATE_TEST_SUITE_P(All, NodeWorkloadTest, ::testing::Range(std::size_t{0}, workload_count));
+
+TEST(NodeCoverageTest, AllWorkloadsTogetherReachEveryMark) {
+  if (std::getenv("GTEST_TOTAL_SHARDS") != nullptr)
+    GTEST_SKIP() << "a shard runs only some workloads; the unsharded run checks their marks";
+  Names marks = changing_cluster({"node/three"}).simulator->declared_notes(workloads().back().plan);
   for (const std::string_view rare : rare_notes) EXPECT_EQ(std::erase(marks, rare), 1U) << rare;
   std::erase_if(marks, [](const std::string& name) {
     return !name.starts_with("node_") && !name.starts_with("condition_");
   });
   marks.insert(marks.end(), {"advice_directory_put_back", "apply_plugin_upgraded"});
-  EXPECT_EQ(report.never_reached(marks), Names{});
-  for (const std::string check :
-       {"linearizable", "redis_user_rules", "redis_invalidation", "restore_is_exact",
-        "healthy_is_true", "one_state_per_position", "copy_kept"}) {
-    const auto tally = std::ranges::find(report.checks, check, &CheckTally::name);
-    EXPECT_TRUE(tally != report.checks.end() && tally->evaluations > 0) << check;
+  std::set<std::string> unevaluated{
+      "linearizable",    "redis_user_rules",       "redis_invalidation", "restore_is_exact",
+      "healthy_is_true", "one_state_per_position", "copy_kept"};
+  for (std::size_t workload = 0; workload < workload_count; ++workload) {
+    const CampaignReport& report = report_of(workload);
+    marks = report.never_reached(marks);
+    for (const CheckTally& tally : report.checks) {
+      if (tally.evaluations > 0) unevaluated.erase(tally.name);
+    }
   }
+  EXPECT_EQ(marks, Names{});
+  EXPECT_EQ(unevaluated, std::set<std::string>{});
 }
 
 // In these seeds, they founded an empty history with a member that had missed the first one.
