@@ -1,8 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# The functions that declare tests. Every test has one label, and a target of its own name that
-# builds what it needs. The target tests_LABEL does so for all tests of that label.
-foreach(label tidy unit conformance sim explore fuzz e2e torture templates)
+# The functions that declare tests. Every test has two labels, its kind and its tier, and a target of
+# its own name that builds what it needs. The target tests_LABEL does so for all tests of a label.
+foreach(label quick ci release tidy unit conformance sim explore fuzz e2e torture templates)
   add_custom_target(tests_${label})
 endforeach()
 
@@ -121,15 +121,18 @@ function(parley_require_all_areas)
   endif()
 endfunction()
 
-# Gives each test its time from durations.txt, so that CTest starts the longest first.
+# Gives each test its tier from durations.txt, and its time, so that CTest starts the longest first.
+# The test tidy_tiers reports what is missing from that file or wrong in it.
 function(parley_read_test_durations)
   set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS durations.txt)
-  file(STRINGS durations.txt lines REGEX "^[^#]")
+  file(STRINGS durations.txt lines REGEX "^[a-z0-9_]+ +(quick|ci|release) +[0-9]+")
   foreach(line ${lines})
-    separate_arguments(line)
-    list(POP_FRONT line test seconds)
+    separate_arguments(line UNIX_COMMAND "${line}")
+    list(POP_FRONT line test tier seconds)
     if(TEST ${test})
       set_tests_properties(${test} PROPERTIES COST ${seconds})
+      set_property(TEST ${test} APPEND PROPERTY LABELS ${tier})
+      add_dependencies(tests_${tier} ${test})
     endif()
   endforeach()
 endfunction()

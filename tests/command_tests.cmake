@@ -138,6 +138,16 @@ parley_add_command_test(explore_mutants explore 900
           $<TARGET_FILE:parley>
   NEEDS parley)
 
+# `parley prove` accepts one example and refutes its seeded bugs. `./dev prove` has all others.
+parley_add_command_test(explore_proof explore 300
+  COMMAND env PARLEY_EXAMPLES=two_phase_commit /usr/bin/python3 -B
+          ${CMAKE_CURRENT_SOURCE_DIR}/prover/prover_test.py ${CMAKE_BINARY_DIR}/bin
+          ProverTest.test_examples_are_proved ProverTest.test_mistakes_have_counterexamples
+  NEEDS parley)
+parley_add_command_test(conformance_each_kind conformance 600
+  COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/conformance/each_kind.sh ${CMAKE_BINARY_DIR}
+  NEEDS parley every_plugin)
+
 # What `./dev demo` shows, on free ports.
 if(TARGET kv_load)
   parley_add_command_test(e2e_demo e2e 240
@@ -161,7 +171,7 @@ parley_add_command_test(e2e_monitoring e2e 600
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/monitoring.sh ${PROJECT_SOURCE_DIR} ${CMAKE_BINARY_DIR}
   NEEDS ${installed})
 
-# Every sh block of every document, as a stranger would type it. Alone on its
+# The examples of every document, as a stranger would type it. Alone on its
 # ports, which are those of configs/.
 parley_glob(documents ${PROJECT_SOURCE_DIR}/*.md ${PROJECT_SOURCE_DIR}/docs/*.md
   ${PROJECT_SOURCE_DIR}/docs/*/*.md ${PROJECT_SOURCE_DIR}/oracle/*.md
@@ -169,13 +179,22 @@ parley_glob(documents ${PROJECT_SOURCE_DIR}/*.md ${PROJECT_SOURCE_DIR}/docs/*.md
 list(FILTER documents EXCLUDE REGEX "/docs/codes/")
 string(REPLACE ${PROJECT_SOURCE_DIR}/ "" documents "${documents}")
 list(SORT documents)
-# Each block has its own limit of 120 seconds, and there are more than a hundred.
 parley_add_command_test(e2e_documents e2e 1800
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/e2e/run_documents.sh ${PROJECT_SOURCE_DIR}
           ${CMAKE_BINARY_DIR} ${documents}
   NEEDS ${installed} parley_torture)
 set_tests_properties(e2e_monitoring e2e_documents PROPERTIES RESOURCE_LOCK configs_ports)
+parley_add_command_test(unit_document_runner unit 300
+  COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/e2e/documents/runner_test.py)
+parley_add_command_test(e2e_references e2e 300
+  COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/e2e/references/generate.py
+          ${CMAKE_BINARY_DIR}
+  NEEDS ${installed})
 
+parley_add_command_test(tidy_tiers tidy 300
+  COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/scripts/tiers_test.py ${CMAKE_BINARY_DIR})
+parley_add_command_test(unit_job_runner unit 300
+  COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/scripts/job_runner_test.py)
 if(CMAKE_GENERATOR STREQUAL Ninja)
   parley_add_command_test(unit_affected_tests unit 300
     COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/scripts/affected_tests_test.py

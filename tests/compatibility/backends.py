@@ -1,7 +1,8 @@
 # SPDX-License-Identifier: Apache-2.0
 """Runs the cluster scenarios of `parley plugins validate` on the included backends.
 
-It prints one table, and fails unless every cell is `works` or `refused`.
+It prints one table, and fails unless every cell is `works` or `refused`. On real processes, it also
+fails if the manual's table says something else.
 """
 
 import argparse
@@ -14,6 +15,8 @@ from pathlib import Path
 
 SOURCE = Path(__file__).resolve().parents[2]
 PAGE = SOURCE / "docs/operating/backends.md"
+TABLE = r"(?m)^\| Scenario \|.*\n(?:\|.*\n)*"
+TOTAL = "Scenarios that work"
 # The scenarios that must work, so that a backend cannot pass by declaring fewer guarantees.
 WORKING_MIN = {
     "multi_paxos": 25,
@@ -67,8 +70,26 @@ def markdown_table(columns: dict[str, Verdicts]) -> str:
             continue
         rows.append([f"`{name}`", *(cell if cell == "works" else f"**{cell}**" for cell in cells)])
     totals = (list(column.values()).count("works") for column in columns.values())
-    rows.append(["Scenarios that work", *map(str, totals)])
+    rows.append([TOTAL, *map(str, totals)])
     return "".join(f"| {' | '.join(row)} |\n" for row in rows)
+
+
+def documented_verdicts(backend: str) -> Verdicts:
+    """Returns the backend's column of the manual's table, without the cells that say `works`."""
+    table = re.findall(TABLE, PAGE.read_text())[0]
+    heading, _, *rows = ([cell.strip(" `*") for cell in line.strip("|").split("|")]
+                         for line in table.splitlines())
+    column = heading.index(backend)
+    return {row[0]: row[column] for row in rows if row[column] != "works"}
+
+
+def is_documented(backend: str, verdicts: Verdicts) -> bool:
+    found = {name: verdict for name, verdict in verdicts.items() if verdict != "works"}
+    found[TOTAL] = str(len(verdicts) - len(found))
+    expected = documented_verdicts(backend)
+    if found != expected:
+        print(f"{backend}: {PAGE.name} says {expected}, found {found}; --write replaces its table")
+    return found == expected
 
 
 def main() -> int:
@@ -94,10 +115,13 @@ def main() -> int:
     table = markdown_table({name: runs[name][0] for name in backends})
     print(table, end="")
     if options.write:
-        text, count = re.subn(r"(?m)^\| Scenario \|.*\n(\|.*\n)*", table, PAGE.read_text())
+        text, count = re.subn(TABLE, table, PAGE.read_text())
         if count != 1:
             sys.exit(f"{PAGE}: expected one table of scenarios, found {count}")
         PAGE.write_text(text)
+    if options.cluster == "processes":
+        if not all([is_documented(name, runs[name][0]) for name in backends]):
+            return 1
     return int(any(problems for _, problems in runs.values()))
 
 

@@ -128,7 +128,7 @@ def main() -> int:
     add("--check", action="store_true", help="fail if the page is outdated, and write nothing")
     options = parser.parse_args()
     if not has_redis_7_0():
-        print("SKIPPED: redis-server 7.0 is not installed; on Debian 12, ./dev test installs it")
+        print("SKIPPED: redis-server 7.0 is missing; on Debian 12, ./dev test --all installs it")
         return 3
     with running(Redis()) as redis, running(Parley(options.build)) as parley:
         text = generate(redis.ports[0], parley.ports[0])

@@ -134,7 +134,7 @@ def main() -> int:
     search = os.environ.setdefault("NODE_PATH", ":".join(map(str, folders)))
     has_modules = all(Path(folder).exists() for folder in search.split(":"))
     if not has_modules or importlib.util.find_spec("redis") is None:
-        print("SKIPPED: the clients are not installed; ./dev test e2e installs them")
+        print("SKIPPED: the clients are not installed; ./dev test --all installs them")
         return 3
     nodes = (PartitionableParley if "cut-off" in options.faults else Parley)(options.build)
     if options.compatibility:

@@ -255,7 +255,8 @@ def main() -> int:
     parser.add_argument("--seeds", type=int, default=200)
     options = parser.parse_args()
     if not all(program_of(options.build, product).exists() for product in PRODUCTS):
-        print("SKIPPED: Redis 8 or Valkey 9 is missing; ./dev test installs them with micromamba")
+        print("SKIPPED: Redis 8 or Valkey 9 is missing; ./dev test --all installs them "
+              "with micromamba")
         return 3
     cluster = Parley(options.build).like_valkey()
     with running(cluster):

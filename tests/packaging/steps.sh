@@ -34,6 +34,7 @@ isolate() {
     exit 0
   fi
   work=$(mktemp -d)
+  trap : TERM # The test inside gets the signal too, and its files must still be removed.
   "${root[@]}" env "PATH=$PATH:/usr/sbin:/sbin" "PARLEY_ISOLATED_IN=$work" \
     "${unshare[@]}" "$@" "$0" "$build" || status=$?
   "${root[@]}" rm -rf --one-file-system "$work"

@@ -6,13 +6,10 @@ so the affected tests are ordered by their distance from the change, and the nea
 into a time budget are chosen. The others are named on standard error.
 """
 import argparse
-import json
 import os
 import re
 import shlex
-import subprocess
 import sys
-import tempfile
 import textwrap
 from collections.abc import Iterable
 from dataclasses import dataclass
@@ -20,9 +17,9 @@ from enum import IntEnum
 from functools import cache
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
+from catalog import ROOT, declared_tests, output_of, read_durations
+
 BUDGET_SECONDS = 150  # The sum of the tests' durations. They run on at least two cores.
-UNLISTED_SECONDS = 5  # For a test that is not in tests/durations.txt.
 CPP = (".cc", ".h")
 
 
@@ -65,6 +62,7 @@ def with_includes(files: Iterable[str]) -> set[str]:
 class Test:
     name: str
     seconds: float
+    is_area: bool
     reads_all_files: bool
     own_files: set[str]  # Its sources, or the files on its command line.
     included: set[str]  # Those, and their headers.
@@ -94,32 +92,22 @@ class Test:
         return Distance.INDIRECT
 
 
-def output_of(*command: str) -> str:
-    return subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
-
-
 def read_tests(build: Path) -> list[Test]:
     tests = []
-    # Even a listing replaces the log in CTest's folder, so it runs in another one.
-    with tempfile.TemporaryDirectory() as folder:
-        Path(folder, "CTestTestfile.cmake").write_text(f"subdirs([==[{build.resolve()}]==])\n")
-        listing = json.loads(output_of("ctest", "--test-dir", folder, "--show-only=json-v1"))
-    for test in listing["tests"]:
-        properties = {entry["name"]: entry["value"] for entry in test["properties"]}
-        own: list[Path] = []
-        for word in test.get("command", []):
-            if word.startswith("--area="):
-                own += (ROOT / "tests" / word.removeprefix("--area=")).rglob("*_test.cc")
-            elif (ROOT / word).is_file():
-                own.append(ROOT / word)
+    rows = read_durations().rows
+    for test in declared_tests(build):
+        own = [ROOT / word for word in test.command if (ROOT / word).is_file()]
+        if test.area:
+            own += (ROOT / "tests" / test.area).rglob("*_test.cc")
         own_files = {os.path.relpath(path, ROOT) for path in own}
         # Ninja prints an absolute path for each source, in quotes if a shell would need them.
-        lines = output_of("ninja", "-C", str(build), "-t", "inputs", test["name"]).splitlines()
+        lines = output_of("ninja", "-C", str(build), "-t", "inputs", test.name).splitlines()
         paths = (shlex.split(line)[0] if line.startswith("'") else line for line in lines)
         inputs = with_includes(path.removeprefix(f"{ROOT}/") for path in paths)
-        tests.append(Test(test["name"], properties.get("COST", UNLISTED_SECONDS),
-                          "tidy" in properties["LABELS"], own_files, with_includes(own_files),
-                          inputs))
+        # The tidy tests report a test that is not listed.
+        seconds = rows[test.name].seconds if test.name in rows else 0
+        tests.append(Test(test.name, seconds, test.area is not None, "tidy" in test.labels,
+                          own_files, with_includes(own_files), inputs))
     return tests
 
 
@@ -150,10 +138,10 @@ def main() -> None:
     parser.add_argument("build", type=Path)
     parser.add_argument("files", nargs="+", help="paths from the root of the repository")
     options = parser.parse_args()
-    tests = read_tests(options.build)
+    tests = read_tests(options.build.resolve())
     for file in options.files:
         if all(test.reads_all_files or test.distance(file) is None for test in tests):
-            print(f"No test of `./dev test` is built from {file}.", file=sys.stderr)
+            print(f"No test of `./dev test --all` is built from {file}.", file=sys.stderr)
     chosen, omitted = choose(tests, options.files, float("inf") if options.all else BUDGET_SECONDS)
     print("\n".join(chosen))
     if omitted:

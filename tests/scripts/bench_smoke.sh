@@ -128,19 +128,26 @@ run_smoke() {
   echo "bench_$name passed in $((SECONDS - start)) s"
 }
 
-# bench_smoke [NAME...]: by default, every bench_NAME that the build defines.
-bench_smoke() {
-  local name names=("$@") failed=()
+benchmark_names() {
+  ninja -C build -t targets all | sed -n -E 's/^bin\/bench_([a-z_]+): .*/\1/p' | sort -u
+}
+
+# prepare_benchmarks [NAME...]: sets `names`, by default to every bench_NAME that the build defines.
+prepare_benchmarks() {
   verb_setup
   ensure_peers
   ensure_packages libraft-dev libuv1-dev spin jq
   configure_gcc
-  if (($# == 0)); then
-    mapfile -t names < <(ninja -C build -t targets all |
-      sed -n -E 's/^bin\/bench_([a-z_]+): .*/\1/p' | sort -u)
-    ((${#names[@]} > 0)) || fail "the build defines no benchmarks"
-  fi
+  names=("$@")
+  if (($# == 0)); then mapfile -t names < <(benchmark_names); fi
+  ((${#names[@]} > 0)) || fail "the build defines no benchmarks"
   compile build every_plugin parley "${names[@]/#/bench_}"
+}
+
+# bench_smoke [NAME...]
+bench_smoke() {
+  local name names failed=()
+  prepare_benchmarks "$@"
   mkdir -p "$smoke_folder"
   for name in "${names[@]}"; do
     run_smoke "$name" || failed+=("bench_$name")

@@ -49,6 +49,6 @@ verb_check() {
     stage check_exempt_list
   fi
   if [[ -s build/not_checked.txt ]]; then say "$(<build/not_checked.txt)"; fi
-  say "the proofs, the sanitizers and the linting of unchanged files run only in .ci/run"
+  say "the proofs and the sanitizers run only in .ci/run and ./dev check-release"
   report_stages
 }

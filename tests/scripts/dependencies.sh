@@ -254,6 +254,12 @@ ensure_peers() {
   fi
 }
 
+build_package_versions() {
+  local packages
+  mapfile -t packages < <(installed_packages "${build_packages[@]}")
+  dpkg-query -W libc6 libstdc++6 "${packages[@]}"
+}
+
 verb_setup() {
   ensure_packages "${build_packages[@]}"
 }

@@ -8,6 +8,9 @@ readonly lint_exempt=tests/scripts/lint_exempt.txt
 # Versions before 21 also run every check on the system headers, which takes several times as long.
 readonly clang_tidy_versions=(22 21 20 19 18)
 
+# `./dev check-release` has checked every unit of this commit, which is the latest release.
+readonly linted_release=9cfddc7e
+
 ensure_clang_tidy() { ensure_packages "$(any_of "${clang_tidy_versions[@]/#/clang-tidy-}")"; }
 clang_tidy() { versioned_command clang-tidy "${clang_tidy_versions[@]}"; }
 
@@ -87,6 +90,20 @@ tidy_units() {
     LC_ALL=C sort
 }
 
+# Passes on the units in which a file differs from the latest release, or all of them. All are
+# checked if the rules of clang-tidy have changed, or if this is no Git clone with that commit.
+# `only_changed` is set by verb_lint.
+select_units() {
+  local changed
+  if $only_changed && git cat-file -e "$linted_release" 2>/dev/null &&
+    changed=$(changed_files "$linted_release") && [[ $changed != *.clang-tidy* ]]; then
+    awk 'NR == FNR { changed[$0]; next }
+      { for (i = 1; i <= NF; ++i) if ($i in changed) { print; next } }' <(echo "$changed") -
+  else
+    cat
+  fi
+}
+
 # Prints what decides the findings in every unit. `requested_files` is set by verb_lint; together
 # with the exempt list, it determines the files in which findings are reported.
 tidy_settings() {
@@ -98,7 +115,7 @@ tidy_settings() {
 
 # run_clang_tidy FILE...: reports findings in these files only, not in other headers they include.
 run_clang_tidy() {
-  local filter compiler precompiled settings
+  local filter compiler precompiled settings units
   filter="/($(IFS='|' && echo "$*"))\$"
   # clang-tidy reads only those precompiled headers that its own version of clang wrote, at the same
   # optimization level. A Debug build has one level for all files.
@@ -109,10 +126,11 @@ run_clang_tidy() {
     -DCMAKE_BUILD_TYPE=Debug -DPARLEY_WERROR=OFF
   mapfile -t precompiled < <(ninja -C build-lint -t targets all | sed -n 's/\.pch: .*/.pch/p')
   compile build-lint generated_headers "${precompiled[@]}" || return
-  say "clang-tidy on $# files"
   settings=$(tidy_settings | sha256sum) || return
-  tidy_units "$@" | TIDY_COMMAND=$(clang_tidy) TIDY_FILTER=$filter TIDY_SETTINGS=$settings \
-    xargs -L 1 -P "$(nproc)" tests/scripts/tidy_unit.sh 2>&1 |
+  units=$(tidy_units "$@" | select_units) || return
+  say "clang-tidy on $(wc -w <<<"$units") of $# files"
+  TIDY_COMMAND=$(clang_tidy) TIDY_FILTER=$filter TIDY_SETTINGS=$settings \
+    xargs -r -L 1 -P "$(nproc)" tests/scripts/tidy_unit.sh <<<"$units" 2>&1 |
     sed -E '/^[0-9]+ warnings? generated\.$/d'
 }
 
@@ -150,10 +168,16 @@ lint_test_client() {
   esac
 }
 
-# lint [FILE...]: checks all sources that are not exempt, or the given ones.
+# lint [--changed | FILE...]: checks all sources that are not exempt, or the given ones. --changed
+# limits only clang-tidy, because the other linters are fast.
 verb_lint() {
   local sources c_sources scripts javascript python_files ruby_files file failed=()
-  local requested_files=$*
+  local only_changed=false requested_files
+  if [[ $* == --changed ]]; then
+    only_changed=true
+    shift
+  fi
+  requested_files=$*
   verb_setup
   ensure_packages clang-format shellcheck
   ensure_clang_tidy

@@ -21,47 +21,71 @@ configure_sanitized() {
     -DCMAKE_CXX_FLAGS_SANITIZE="$level" -DPARLEY_RANDOM_PROGRAMS=4 "${@:3}"
 }
 
-# run_areas FOLDER PATTERN: builds the areas that the folder was configured with, and runs the tests
-# whose names match. `build_only` is set by verb_sanitize. Recording the stack of each allocation
-# takes much of ASan's time, so a report shows only a few frames of it. Options that are already in
-# the environment take precedence.
-run_areas() {
-  compile "$1" test_areas || return
-  if ${build_only:-false}; then return; fi
+# sanitized_areas address|thread|full: prints a regular expression for the areas that a build runs.
+# `address` has only the server's areas, because most of a full build is the lab and the languages.
+# The mutation tests check the checkers, which does not depend on the compiler, so none runs them.
+sanitized_areas() {
+  local simulations
+  case $1 in
+    address)
+      echo 'unit/(base|objects|kv|budget|health|tls|host|plugins/object)|fuzz/mutated'
+      ;;
+    thread) echo 'unit/(host|health|kv|libraries)|e2e/reload' ;;
+    full)
+      simulations=$(find tests/sim -mindepth 1 -maxdepth 1 -type d ! -name mutations -printf '%f|')
+      echo "(tidy|unit|conformance|fuzz)/.*|sim/(${simulations%|})"
+      ;;
+  esac
+}
+
+# with_asan COMMAND...: recording the stack of each allocation takes much of ASan's time, so a report
+# shows only a few frames of it. Options that are already in the environment take precedence.
+with_asan() {
+  # Instrumented stack frames are several times as large, and the parsers' tests nest deeply.
+  ulimit -S -s 65536 || true
   ASAN_OPTIONS=malloc_context_size=5:quarantine_size_mb=64:${ASAN_OPTIONS:-} \
-    UBSAN_OPTIONS=print_stacktrace=1:${UBSAN_OPTIONS:-} \
-    run_tests "$1" -j "$(nproc)" -R "^($2)\$"
+    UBSAN_OPTIONS=print_stacktrace=1:${UBSAN_OPTIONS:-} "$@"
 }
 
-# Instrumented stack frames are several times as large, and the parsers' tests nest deeply.
-enlarge_stack() { ulimit -S -s 65536 || true; }
-
-# Of the simulated clusters, only the samples of tests/test_programs.cmake run.
-sanitize_address() {
-  configure_sanitized build-asan address,undefined \
-    -DPARLEY_TEST_AREAS='(unit|fuzz)/.*|sim/(operator|redis|reload)'
-  enlarge_stack
-  run_areas build-asan '(unit|fuzz)_.*_test|sim_sample_.*'
-}
-
-# A test may kill a node without reading its output or its exit status. Every process therefore
-# writes its reports to a file, and any such file fails the stage. Subcommands that no node runs,
-# such as `replay`, come from the GCC build, so that TSan need not compile the simulator.
-sanitize_thread() {
-  local reports=$PWD/build-tsan/reports status=0
-  if ! ${build_only:-false}; then verb_build; fi
-  configure_sanitized build-tsan thread \
-    -DPARLEY_TEST_AREAS='unit/(host|health|kv|libraries)|e2e/reload'
-  rm -rf "$reports"
-  mkdir "$reports"
-  TSAN_OPTIONS="${TSAN_OPTIONS:-}:log_path='$reports/process'" \
-    PARLEY_TEST_TOOLS=$PWD/build/bin/parley \
-    run_areas build-tsan '.*_test' || status=$?
+# with_report_files COMMAND...: a test may kill a node without reading its output or its exit
+# status. Every process therefore writes its reports to a file, and any such file is a failure.
+with_report_files() {
+  local reports to_file status=0
+  reports=$(mktemp -d)
+  to_file="log_path='$reports/process'"
+  ASAN_OPTIONS=${ASAN_OPTIONS:-}:$to_file UBSAN_OPTIONS=${UBSAN_OPTIONS:-}:$to_file \
+    TSAN_OPTIONS=${TSAN_OPTIONS:-}:$to_file "$@" || status=$?
   if compgen -G "$reports/*" >/dev/null; then
     cat "$reports"/* >&2
-    fail "TSan reported errors, which are also in $reports"
+    fail "a sanitizer reported errors, which are also in $reports"
   fi
+  rmdir "$reports"
   return "$status"
+}
+
+# with_tsan COMMAND...: subcommands that no node runs, such as `replay`, come from the GCC build, so
+# that TSan need not compile the simulator.
+with_tsan() { PARLEY_TEST_TOOLS=$PWD/build/bin/parley with_report_files "$@"; }
+
+# run_areas FOLDER: runs the areas that the folder was configured with.
+run_areas() { run_tests "$1" -j "$(nproc)" -R '_test$'; }
+
+# The demo takes real nodes through a failover and a restart from their disks.
+# `build_only` is set by verb_sanitize.
+sanitize_address() {
+  configure_sanitized build-asan address,undefined \
+    -DPARLEY_TEST_AREAS="$(sanitized_areas address)"
+  compile build-asan test_areas demo_programs
+  if ${build_only:-false}; then return; fi
+  with_asan run_areas build-asan
+  with_asan with_report_files tests/demo/kv.sh --once build-asan
+}
+
+sanitize_thread() {
+  verb_build
+  configure_sanitized build-tsan thread -DPARLEY_TEST_AREAS="$(sanitized_areas thread)"
+  compile build-tsan test_areas
+  ${build_only:-false} || with_tsan run_areas build-tsan
 }
 
 verb_sanitize() {
@@ -87,24 +111,20 @@ trace_digest() {
 # Equal seeds must give equal traces with both compilers.
 compare_digests() {
   local of_gcc of_clang
-  verb_build
   of_gcc=$(trace_digest build)
   of_clang=$(trace_digest build-asan-full)
   say "trace digest of 200 seeds: GCC $of_gcc, clang $of_clang"
   [[ -n $of_gcc && $of_gcc == "$of_clang" ]] || fail "the trace digests differ"
 }
 
-# Everything that CI's ASan stage leaves out. The mutation tests check the checkers, which does not
-# depend on the compiler, so they do not run.
 sanitize_fully() {
-  local simulations
-  simulations=$(find tests/sim -mindepth 1 -maxdepth 1 -type d ! -name mutations -printf '%f|')
+  verb_build
   configure_sanitized build-asan-full address,undefined -DPARLEY_SANITIZE_FULL=ON \
-    -DPARLEY_TEST_AREAS="(tidy|unit|conformance|fuzz)/.*|sim/(${simulations%|})"
-  enlarge_stack
-  compile build-asan-full parley every_plugin
-  if ! ${build_only:-false}; then compare_digests; fi
-  PARLEY_ALL_ROUNDS=1 run_areas build-asan-full '.*_test'
+    -DPARLEY_TEST_AREAS="$(sanitized_areas full)"
+  compile build-asan-full parley every_plugin test_areas
+  if ${build_only:-false}; then return; fi
+  compare_digests
+  PARLEY_ALL_ROUNDS=1 with_asan run_areas build-asan-full
 }
 
 test_matrix() {

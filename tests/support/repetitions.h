@@ -19,7 +19,7 @@ inline std::uint64_t repetitions(std::uint64_t count) {
 #endif
 }
 
-/// The seeds of a simulation that searches for no known bug: all of them in CI and under
+/// The seeds of a simulation that searches for no known bug: all of them for a release and under
 /// `./dev campaign seeds`, and otherwise a third, which must still meet the test's coverage checks.
 inline std::uint64_t campaign_seeds(std::uint64_t count) {
   return std::getenv("PARLEY_ALL_SEEDS") != nullptr ? count : (count + 2) / 3;

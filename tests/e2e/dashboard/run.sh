@@ -11,7 +11,7 @@ shift
 export PARLEY_BUILD NODE_PATH=$PARLEY_BUILD/node_browser/node_modules
 if ! PARLEY_CHROMIUM=$(command -v chromium) || ! command -v node >/dev/null ||
   [[ ! -d $NODE_PATH/playwright-core ]]; then
-  echo "SKIPPED: needs chromium, node and playwright-core, which ./dev test installs"
+  echo "SKIPPED: needs chromium, node and playwright-core, which ./dev test --all installs"
   exit 77
 fi
 export PARLEY_CHROMIUM

@@ -17,7 +17,8 @@ class AlertsTest : public testing::Test {
   static constexpr std::size_t minutes = 8;
 
   void SetUp() override {
-    if (!has_program("promtool")) GTEST_SKIP() << "there is no promtool; ./dev test installs it";
+    if (!has_program("promtool"))
+      GTEST_SKIP() << "there is no promtool; ./dev test --all installs it";
   }
 
   /// Scrapes these nodes as Prometheus would. The other nodes are down.

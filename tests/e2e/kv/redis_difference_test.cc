@@ -20,7 +20,7 @@ namespace parley::e2e {
 namespace {
 
 constexpr const char* redis_server_missing =
-    "SKIPPED: redis-server is not here; ./dev test installs it";
+    "SKIPPED: redis-server is not here; ./dev test --all installs it";
 
 std::string encoded(const Request& request) {
   std::string bytes = "*" + std::to_string(request.size()) + "\r\n";
@@ -169,7 +169,7 @@ class CurrentServersDifferenceTest : public RedisTypesDifferenceTest {
         build_root() + "/current_servers/" + name + "/bin/" + name + "-server";
     if (!std::filesystem::exists(program))
       GTEST_SKIP() << "SKIPPED: " << program
-                   << " is missing; ./dev test installs it with micromamba";
+                   << " is missing; ./dev test --all installs it with micromamba";
     compare_with(program, name == "redis" ? Peer::Redis8 : Peer::Valkey9, types, rounds);
   }
 };

@@ -32,7 +32,7 @@ class MonitorTest : public testing::Test {
  protected:
   void SetUp() override {
     if (!has_program("prometheus"))
-      GTEST_SKIP() << "there is no prometheus; ./dev test installs it";
+      GTEST_SKIP() << "there is no prometheus; ./dev test --all installs it";
   }
 
   std::string path(const std::string& name) const { return (scratch_ / name).string(); }

@@ -62,7 +62,8 @@ with_locked_apt() {
 }
 
 ci_stages() {
-  local failing stages=(lint prove 'sanitize '{--build-only,address,thread} setup test)
+  local failing stages=('lint --changed' prove 'sanitize '{'--build-only ',}address setup
+    test{,' -L ci'})
   mkdir ci
   (cd "$source_dir" && cp --parents .ci/run tests/scripts/stages.sh "$work/ci")
   fake ci/dev '[[ $1 == skipped ]] || echo "$*" >>ran; [[ $* != "$FAILING" ]]'

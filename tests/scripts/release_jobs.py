@@ -1,0 +1,116 @@
+# SPDX-License-Identifier: Apache-2.0
+"""Lists the jobs of `./dev check-release`, each with a digest of its inputs.
+
+tests/scripts/release.sh says what each job does.
+"""
+import hashlib
+import math
+import os
+import re
+import subprocess
+from collections.abc import Iterable
+from pathlib import Path
+
+from affected_tests import Test, read_tests, text_of
+from catalog import ROOT, DeclaredTest, Durations, output_of
+from job_runner import Job
+
+# A sanitizer makes a test about this many times slower. Such a test is split into shards.
+SANITIZER_SLOWDOWN = 12
+SHARD_SECONDS = 300
+# With all its seeds, a test that has them takes up to this many times its listed time.
+ALL_SEEDS_SLOWDOWN = {"sim": 3, "fuzz": 3}
+# These stages keep their progress in the compiler's cache, so they need no separate build.
+UNPREPARED_STAGES = ("lint", "distribution")
+# An area reads files with these suffixes only if one of its strings matches the pattern.
+OPTIONAL_INPUTS = {".md": r"\.md|docs", ".py": r"\.py", ".sh": r"\.sh"}
+# These variables change what is built or which cases run.
+SETTINGS = re.compile(r"PARLEY_|GTEST_|CTEST_|CMAKE_|[A-Z]+SAN_OPTIONS$|(CXX|LD)(FLAGS)?$")
+
+
+def sanitized_areas(build: str) -> re.Pattern[str]:
+    """The areas that a sanitizer build runs, as tests/scripts/sanitize.sh chooses them."""
+    script = 'source tests/scripts/sanitize.sh && sanitized_areas "$0"'
+    return re.compile(output_of("bash", "-c", script, build).strip())
+
+
+def list_jobs(tests: list[DeclaredTest], durations: Durations) -> list[Job]:
+    """A job's name begins with its stage."""
+    jobs = []
+    for test in tests:
+        slowdown = max(ALL_SEEDS_SLOWDOWN.get(label, 1) for label in test.labels)
+        jobs.append(Job(f"tests/{test.name}", slowdown * durations.rows[test.name].seconds,
+                        "tests", test.locks))
+    for build in ("full", "thread"):
+        areas = sanitized_areas(build)
+        for test in tests:
+            if not test.area or not areas.fullmatch(test.area):
+                continue
+            seconds = SANITIZER_SLOWDOWN * durations.rows[test.name].seconds
+            shards = math.ceil(seconds / SHARD_SECONDS)
+            jobs += [Job(f"sanitizers/{build}/{test.name}/{shard + 1}/{shards}",
+                         math.ceil(seconds / shards), f"sanitizers/{build}", test.locks)
+                     for shard in range(shards)]
+    for name, row in durations.rows.items():
+        stage = name.partition("/")[0]
+        if "/" in name:
+            preparation = None if stage in UNPREPARED_STAGES else stage
+            jobs.append(Job(name, row.seconds, preparation, runs_alone=True))
+    return jobs
+
+
+def digest_of(parts: Iterable[str]) -> str:
+    return hashlib.sha256("\0".join(parts).encode(errors="surrogateescape")).hexdigest()
+
+
+def read_tree(root: Path) -> dict[str, str]:
+    """Returns a digest of each file that Git does not ignore, committed or not."""
+    names = subprocess.run(["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"],
+                           cwd=root, check=True, stdout=subprocess.PIPE).stdout.split(b"\0")
+    tree = {}
+    for name in sorted(map(os.fsdecode, names)):
+        path = root / name
+        if path.is_symlink():
+            tree[name] = f"link to {os.readlink(path)}"
+        elif path.is_file():
+            is_executable = bool(path.stat().st_mode & 0o100)
+            tree[name] = f"{hashlib.sha256(path.read_bytes()).hexdigest()} {is_executable}"
+    return tree
+
+
+def inputs_of_area(test: Test, files: Iterable[str]) -> list[str]:
+    """Leaves out the files that certainly cannot change the result of a GoogleTest area."""
+    def is_other_test(file: str) -> bool:
+        return file.endswith("_test.cc") and file not in test.own_files
+
+    sources = [file for file in test.inputs | test.included
+               if file.startswith("tests/") and not is_other_test(file)]
+    strings = "\n".join(string for file in sources
+                        for string in re.findall(r'"[^"\n]*"', text_of(file)))
+    unread = tuple(suffix for suffix, pattern in OPTIONAL_INPUTS.items()
+                   if not re.search(pattern, strings))
+    return [file for file in files if not is_other_test(file) and (
+        not file.endswith(unread) or file in test.inputs or file.startswith("tests/scripts/"))]
+
+
+class Inputs:
+    """A job's inputs are the tree, the installed compiler and libraries, and the settings."""
+
+    def __init__(self, build: Path, toolchain: str) -> None:
+        self.tree = read_tree(ROOT)
+        settings = sorted(f"{name}={value}" for name, value in os.environ.items()
+                          if SETTINGS.match(name))
+        self.machine = digest_of([os.uname().machine, toolchain, *settings])
+        self.of_tree = self.digest_of_files(self.tree)
+        self.of_area = {test.name: self.digest_of_files(inputs_of_area(test, self.tree))
+                        for test in read_tests(build) if test.is_area and not test.reads_all_files}
+
+    def digest_of_files(self, files: Iterable[str]) -> str:
+        return digest_of(f"{file} {self.tree[file]}" for file in files)
+
+    def digest(self, job: Job) -> str:
+        areas = [self.of_area[part] for part in job.name.split("/") if part in self.of_area]
+        return digest_of([job.name, self.machine, *(areas or [self.of_tree])])
+
+    def are_current(self) -> bool:
+        return read_tree(ROOT) == self.tree
