@@ -76,7 +76,7 @@ add_subdirectory(core)
 add_subdirectory(plugins)
 add_subdirectory(oracle)
 add_subdirectory(apps)
-# These plugins are compiled from sources. CI's sanitizer builds leave them out, because they would
+# These plugins are compiled from sources. Most sanitizer builds leave them out, because they would
 # have to build the whole command to compile them; their tests interpret the sources.
 if(NOT PARLEY_SANITIZE OR PARLEY_SANITIZE_FULL)
   parley_add_program(proved_paxos ${PARLEY_EXAMPLES}/multi_paxos/multi_paxos.mommie)

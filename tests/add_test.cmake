@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# The functions that declare tests. Every test has two labels, its kind and its tier, and a target of
-# its own name that builds what it needs. The target tests_LABEL does so for all tests of a label.
+# The functions that declare tests. Every test has two labels, its kind and its tier, and a target
+# of its own name that builds what it needs. The target tests_LABEL does so for a whole label.
 foreach(label quick ci release tidy unit conformance sim explore fuzz e2e torture templates)
   add_custom_target(tests_${label})
 endforeach()

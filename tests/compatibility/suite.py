@@ -3,7 +3,7 @@
 """Runs files of the test suite of Redis or Valkey against that server and three Parley nodes.
 
 Prints, per file, how many of the tests that the server passes Parley passes too.
-docs/testing/redis-compatibility.md describes the method.
+tests/compatibility/README.md describes the method.
 """
 
 import argparse

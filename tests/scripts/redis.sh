@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# `./dev redis`: the checks of docs/testing/redis-compatibility.md. Sourced by `dev`.
+# `./dev redis`: the checks of tests/compatibility/README.md. Sourced by `dev`.
 
 # Debian's Python packages are installed for this interpreter, which need not be first in PATH.
 readonly python=/usr/bin/python3

@@ -38,8 +38,8 @@ sanitized_areas() {
   esac
 }
 
-# with_asan COMMAND...: recording the stack of each allocation takes much of ASan's time, so a report
-# shows only a few frames of it. Options that are already in the environment take precedence.
+# with_asan COMMAND...: recording the stack of each allocation takes much of ASan's time, so a
+# report shows only a few frames of it. Options that are already in the environment take precedence.
 with_asan() {
   # Instrumented stack frames are several times as large, and the parsers' tests nest deeply.
   ulimit -S -s 65536 || true

@@ -5,7 +5,7 @@
 # table.sh refresh PARLEY [PATTERN]   records TLC's results for the exports that have changed
 #
 # The table has a row for each TEST of the programs below, except those in left_out.txt. PATTERN is
-# a regular expression that selects rows by "FILE TEST". See docs/testing/checking.md.
+# a regular expression that selects rows by "FILE TEST". See tests/tlc/README.md.
 #
 # The digest covers the exported modules and configurations. The states and steps are TLC's numbers
 # of distinct and of generated states. Only the reduction is edited by hand, and a changed digest
@@ -110,7 +110,7 @@ compare() {
 write_table() {
   {
     echo "# TLC's results for the exported specifications." \
-      "Written by ./dev tlc; see docs/testing/checking.md."
+      "Written by ./dev tlc; see tests/tlc/README.md."
     echo "# file test reduction digest verdict states steps"
     { list_rows && echo "$*"; } |
       awk 'NR == FNR { tests[$0]; next } ($1 " " $2) in tests { rows[$1 " " $2] = $0 }

@@ -2,7 +2,7 @@
 //
 // parley_torture: runs a replicated key-value store as real processes, hurts them
 // while clients write and read, and judges what the clients were told.
-// docs/testing/torture.md says how to use it.
+// tests/torture/README.md says how to use it.
 #include <fmt/core.h>
 #include <signal.h>
 #include <stdlib.h>

@@ -5,7 +5,7 @@
 #
 # Builds plugins for the C interface as a user would: the templates with GCC and clang, the frozen
 # plugins of version 1, the Rust source of the documentation, and templates with mistakes in them.
-# The blocks of docs/plugins/c.md cover `parley run`.
+# The blocks of docs/plugins/{authenticator,disseminator}.md cover `parley run`.
 set -euo pipefail
 
 source=$(realpath "$1")

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Faults of release 0.3.0 that random seeds must find. A row names only fault classes: each seed
-// draws the nodes, the times and the order. docs/testing/node-simulation.md describes the faults.
+// draws the nodes, the times and the order. apps/lab/README.md describes the faults.
 #include <gtest/gtest.h>
 
 #include <iostream>
