@@ -13,5 +13,6 @@ declare -A chosen=([authenticator]=hmac_sha256 [disseminator]=optimistic_quorum
 
 for folder in "$build"/plugins/*/; do
   kind=$(basename "$folder")
+  [[ $kind != CMakeFiles ]] || continue
   "$build/bin/parley" plugins validate "$folder${chosen[$kind]?choose a plugin of this kind}.so"
 done
