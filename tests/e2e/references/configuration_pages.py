@@ -49,7 +49,9 @@ PROTOCOLS = """
 PLUGINS = """
     To set an option, replace the plugin's name with a table, as in
     `backend = { use = "multi_paxos", lease = "0s" }`. In a `[[topology]]`, the options stand beside
-    `use`. `parley plugins inspect` lists the options of any other plugin.
+    `use`. `parley plugins inspect` lists the options of any other plugin. Every disseminator also
+    takes the [keys of its stage](configuration-protocols.md#keys-of-stages), and a topology under
+    `collect` takes the [keys of that table](configuration-protocols.md#keys-of-collect).
     [Configuration](configuration.md#how-a-key-changes) explains the ways to change a key.
 """
 
@@ -72,6 +74,9 @@ UNITS = {
 PLACES = {"authenticator": "authentication", "disseminator": "dissemination", "backend": "object",
           "object": "object", "store": "object", "topology": "topology", "component": "program",
           "program": "program"}
+# Parley reads some options itself, for the plugins that declare a guarantee, so the plugins do not
+# list them. These are the guarantee, the array in the source that has the key, and the key.
+GRANTED_KEYS = [("takes a target", "stage_fields_table", "target")]
 
 
 def kind_title(kind: str) -> str:
@@ -144,7 +149,23 @@ def table_blocks(name: str, schema: Json, keys: list[Key], changes: Changes) -> 
     return blocks
 
 
+def options_of(plugin: Json) -> list[Key]:
+    granted = [key for guarantee, array, name in GRANTED_KEYS if guarantee in plugin["guarantees"]
+               for key in declared_keys(array) if key.name == name]
+    return plugin_keys(plugin) + granted
+
+
+def check_granted_keys(plugins: list[Json]) -> None:
+    """Fails if a guarantee or a key was renamed, so that the option is not silently left out."""
+    for guarantee, array, name in GRANTED_KEYS:
+        if not any(guarantee in plugin["guarantees"] for plugin in plugins):
+            raise Undescribed(f"no plugin declares the guarantee '{guarantee}'")
+        if not any(key.name == name for key in declared_keys(array)):
+            raise Undescribed(f"{array} has no key {name}")
+
+
 def plugins_page(plugins: list[Json], changes: Changes) -> str:
+    check_granted_keys(plugins)
     blocks = [prose(PLUGINS)]
     for kind in sorted({plugin["kind"] for plugin in plugins}):
         if kind not in PLACES:
@@ -153,13 +174,13 @@ def plugins_page(plugins: list[Json], changes: Changes) -> str:
         suffix = ", then restart" if kind == "store" else ""
         change = changes.of(PLACES[kind]) + suffix
         own = [plugin for plugin in plugins if plugin["kind"] == kind]
-        plain = [plugin["name"] for plugin in own if not plugin["fields"]]
+        plain = [plugin["name"] for plugin in own if not options_of(plugin)]
         blocks += [f"## {kind_title(kind)}s", f"Change their options by: {change}."
                    + (f" These have no options: {code(*plain)}." if plain else "")]
         for plugin in own:
-            if plugin["fields"]:
+            if options := options_of(plugin):
                 blocks += [f"### {kind_title(kind)} `{plugin['name']}`",
-                           key_table(plugin_keys(plugin), {}, None)]
+                           key_table(options, {}, None)]
     return page("Options of the built-in plugins", blocks)
 
 
