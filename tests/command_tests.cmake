@@ -175,7 +175,7 @@ parley_add_command_test(e2e_monitoring e2e 600
 # ports, which are those of configs/.
 parley_glob(documents ${PROJECT_SOURCE_DIR}/*.md ${PROJECT_SOURCE_DIR}/docs/*.md
   ${PROJECT_SOURCE_DIR}/docs/*/*.md ${PROJECT_SOURCE_DIR}/oracle/*.md
-  ${PARLEY_EXAMPLES}/*/README.md)
+  ${PARLEY_EXAMPLES}/*/README.md ${PROJECT_SOURCE_DIR}/apps/kv/*.md)
 list(FILTER documents EXCLUDE REGEX "/docs/codes/")
 string(REPLACE ${PROJECT_SOURCE_DIR}/ "" documents "${documents}")
 list(SORT documents)

@@ -24,7 +24,7 @@ INTRODUCTION = """
     and therefore renames Parley's to `exported_instance`.
 
     A node also counts each kind of event that its protocols report. One page lists the
-    [counters of the kernel and the engines](metrics/common.md). `parley plugins inspect` lists
+    [counters of the kernel and the engines](metrics/engines.md). `parley plugins inspect` lists
     those of a plugin, and so do these pages:
 """
 
@@ -38,7 +38,7 @@ EVENTS = """
 """
 
 PLUGIN_EVENTS = """
-    This plugin declares the following counters, in addition to the [common ones](common.md). Their
+    This plugin declares the following counters, in addition to the [common ones](engines.md). Their
     label `instance` names the object, program or mechanism that uses the plugin.
     [Metrics](../metrics.md) lists the other metrics of a node.
 """
@@ -143,7 +143,7 @@ def events_page(notes: dict[str, str]) -> str:
 
 def metric_pages(program: Program) -> Pages:
     common = common_notes()
-    pages = {"metrics/common.md": events_page(common)}
+    pages = {"metrics/engines.md": events_page(common)}
     links = []
     for plugin in program.plugins:
         kind, name = plugin["kind"], plugin["name"]
