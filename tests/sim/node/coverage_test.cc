@@ -47,6 +47,19 @@ Plan lasting(FaultClass fault) {
   return plan;
 }
 
+void run_seeds(const Names& deployments, const Plan& plan, std::uint64_t seeds,
+               CampaignReport& report) {
+  const SimulatedDeployment lab =
+      changing_cluster(deployments, {.digest = false, .properties = false});
+  ASSERT_TRUE(lab.simulator->check(plan).ok());
+  for (std::uint64_t seed = 1; seed <= seeds; ++seed) {
+    const RunReport run = lab.simulator->run(plan, seed);
+    EXPECT_FALSE(run.violation) << ::testing::PrintToString(deployments) << ", seed " << seed
+                                << ": " << run.violation->message;
+    report.add(run);
+  }
+}
+
 Plan with_faults(decltype(Plan::faults) faults, bool has_operator = true) {
   Plan plan = node_plan();
   plan.swarm = false;
@@ -102,34 +115,24 @@ std::array<Workload, workload_count> workloads() {
   });
 }
 
-CampaignReport run_seeds(const Workload& workload) {
-  const SimulatedDeployment lab =
-      changing_cluster(workload.deployments, {.digest = false, .properties = false});
-  CampaignReport report;
-  if (!lab.simulator->check(workload.plan).ok()) return report;
-  for (std::uint64_t seed = 1; seed <= workload.seeds; ++seed)
-    report.add(lab.simulator->run(workload.plan, seed));
-  return report;
-}
-
 /// Each workload is a test of its own, so that a sanitizer's run can be split into short shards.
 /// The test of the marks uses the same reports.
 const CampaignReport& report_of(std::size_t workload) {
   static std::array<std::optional<CampaignReport>, workload_count> reports;
   std::optional<CampaignReport>& report = reports.at(workload);
-  if (!report) report = run_seeds(workloads().at(workload));
+  if (!report) {
+    const Workload row = workloads().at(workload);
+    run_seeds(row.deployments, row.plan, row.seeds, report.emplace());
+  }
   return *report;
 }
 
 class NodeWorkloadTest : public ::testing::TestWithParam<std::size_t> {};
 
 TEST_P(NodeWorkloadTest, EverySeedPasses) {
-  const Workload workload = workloads().at(GetParam());
   const CampaignReport& report = report_of(GetParam());
-  SCOPED_TRACE(::testing::PrintToString(workload.deployments));
-  EXPECT_EQ(report.runs, workload.seeds) << "the simulator refuses the plan";
-  for (const RunReport& run : report.violations)
-    ADD_FAILURE() << "seed " << run.seed << ": " << run.violation->message;
+  EXPECT_EQ(report.runs, workloads().at(GetParam()).seeds);
+  EXPECT_EQ(report.violations.size(), 0U);
 }
 
 INSTANTIATE_TEST_SUITE_P(All, NodeWorkloadTest, ::testing::Range(std::size_t{0}, workload_count));
