@@ -49,9 +49,9 @@ PROTOCOLS = """
 PLUGINS = """
     To set an option, replace the plugin's name with a table, as in
     `backend = { use = "multi_paxos", lease = "0s" }`. In a `[[topology]]`, the options stand beside
-    `use`. `parley plugins inspect` lists the options of any other plugin. Every disseminator also
-    takes the [keys of its stage](configuration-protocols.md#keys-of-stages), and a topology under
-    `collect` takes the [keys of that table](configuration-protocols.md#keys-of-collect).
+    `use`. `parley plugins inspect FILE` lists the options of any other plugin. Every disseminator
+    also takes the [keys of its stage](configuration-protocols.md#keys-of-stages), and a topology
+    under `collect` takes the [keys of that table](configuration-protocols.md#keys-of-collect).
     [Configuration](configuration.md#how-a-key-changes) explains the ways to change a key.
 """
 

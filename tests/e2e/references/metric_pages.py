@@ -24,8 +24,8 @@ INTRODUCTION = """
     and therefore renames Parley's to `exported_instance`.
 
     A node also counts each kind of event that its protocols report. One page lists the
-    [counters of the kernel and the engines](metrics/engines.md). `parley plugins inspect` lists
-    those of a plugin, and so do these pages:
+    [counters of the kernel and the engines](metrics/engines.md). `parley plugins inspect FILE`
+    lists those of a plugin, and so do these pages:
 """
 
 EVENTS = """
