@@ -12,11 +12,11 @@ ensure_sanitizers() {
 }
 
 # configure_sanitized FOLDER SANITIZERS [CMAKE_OPTION...]. Warnings are left to the GCC build.
-# The simulations in the unit tests need -O1 under ASan. The TSan tests mostly wait, so for them the
-# shorter build at -O0 matters more.
+# Simulations and long fuzzing need -O1. The tests of the other two builds are short or mostly wait,
+# so for them the much shorter build at -O0 matters more.
 configure_sanitized() {
   local level=-O1
-  if [[ $2 == thread ]]; then level=-O0; fi
+  if [[ $1 == build-asan || $1 == build-tsan ]]; then level=-O0; fi
   configure_clang "$1" -DPARLEY_SANITIZE="$2" -DCMAKE_BUILD_TYPE=Sanitize -DPARLEY_WERROR=OFF \
     -DCMAKE_CXX_FLAGS_SANITIZE="$level" -DPARLEY_RANDOM_PROGRAMS=4 "${@:3}"
 }
