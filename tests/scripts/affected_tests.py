@@ -19,7 +19,7 @@ from pathlib import Path
 
 from catalog import ROOT, declared_tests, output_of, read_durations
 
-BUDGET_SECONDS = 150  # The sum of the tests' durations. They run on at least two cores.
+BUDGET_SECONDS = 300  # The sum of the tests' durations. Four of them run at once on two cores.
 CPP = (".cc", ".h")
 
 

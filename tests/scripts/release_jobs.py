@@ -11,15 +11,15 @@ import subprocess
 from collections.abc import Iterable
 from pathlib import Path
 
-from affected_tests import Test, read_tests, text_of
+from affected_tests import Test, read_tests, text_of, with_includes
 from catalog import ROOT, DeclaredTest, Durations, output_of
 from job_runner import Job
 
-# A sanitizer makes a test about this many times slower. Such a test is split into shards.
-SANITIZER_SLOWDOWN = 12
-SHARD_SECONDS = 300
-# With all its seeds, a test that has them takes up to this many times its listed time.
-ALL_SEEDS_SLOWDOWN = {"sim": 3, "fuzz": 3}
+# A test that only computes gets about a third of a core while its listed time is taken. A job has a
+# whole core, so these factors are a third of the real ones.
+SANITIZER_SLOWDOWN = 5
+ALL_SEEDS_SLOWDOWN = {"sim": 1.2, "fuzz": 1.2}
+SHARD_SECONDS = 300  # Under a sanitizer, a longer test is split.
 # These stages keep their progress in the compiler's cache, so they need no separate build.
 UNPREPARED_STAGES = ("lint", "distribution")
 # An area reads files with these suffixes only if one of its strings matches the pattern.
@@ -39,8 +39,8 @@ def list_jobs(tests: list[DeclaredTest], durations: Durations) -> list[Job]:
     jobs = []
     for test in tests:
         slowdown = max(ALL_SEEDS_SLOWDOWN.get(label, 1) for label in test.labels)
-        jobs.append(Job(f"tests/{test.name}", slowdown * durations.rows[test.name].seconds,
-                        "tests", test.locks))
+        seconds = math.ceil(slowdown * durations.rows[test.name].seconds)
+        jobs.append(Job(f"tests/{test.name}", seconds, "tests", test.locks))
     for build in ("full", "thread"):
         areas = sanitized_areas(build)
         for test in tests:
@@ -78,14 +78,24 @@ def read_tree(root: Path) -> dict[str, str]:
     return tree
 
 
+def reachable_sources(test: Test) -> set[str]:
+    """The test code that an area may run. A source with a header is reached only through that."""
+    linked = {file for file in test.inputs if file.startswith("tests/") and file.endswith(".cc")
+              and not file.endswith("_test.cc")}
+    header = {file: file.removesuffix(".cc") + ".h" for file in linked}
+    reached = test.included
+    while new := {file for file in linked - reached
+                  if header[file] in reached or not text_of(header[file])}:
+        reached = with_includes(reached | new)
+    return {file for file in reached if file.startswith("tests/")}
+
+
 def inputs_of_area(test: Test, files: Iterable[str]) -> list[str]:
     """Leaves out the files that certainly cannot change the result of a GoogleTest area."""
     def is_other_test(file: str) -> bool:
         return file.endswith("_test.cc") and file not in test.own_files
 
-    sources = [file for file in test.inputs | test.included
-               if file.startswith("tests/") and not is_other_test(file)]
-    strings = "\n".join(string for file in sources
+    strings = "\n".join(string for file in reachable_sources(test)
                         for string in re.findall(r'"[^"\n]*"', text_of(file)))
     unread = tuple(suffix for suffix, pattern in OPTIONAL_INPUTS.items()
                    if not re.search(pattern, strings))
