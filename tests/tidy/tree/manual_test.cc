@@ -109,7 +109,8 @@ std::vector<std::string> words_of(const std::string& line) {
   for (const unsigned char letter : line) {
     if (letter == '`') in_code = !in_code;
     if (in_code) continue;
-    const bool separates = std::string_view{"()[],;:*'"}.find(letter) != std::string_view::npos;
+    const bool separates =
+        std::string_view{"()[],;:*'"}.find(static_cast<char>(letter)) != std::string_view::npos;
     text += separates ? ' ' : static_cast<char>(std::tolower(letter));
   }
   std::vector<std::string> words;
