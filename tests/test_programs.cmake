@@ -35,10 +35,13 @@ parley_add_test(unit/plugins/store parley_lab
   PLUGINS store_memory store_rocksdb store_journal store_faulty)
 parley_add_test(explore/oracle parley_kernel PLUGINS object_oracle)
 
-# These tests drive protocols with networks and searches of their own.
-parley_begin_test_program(protocol_tests OPTIMIZED JEMALLOC)
+# These tests drive protocols with networks and searches of their own. The quick tier builds only
+# the first program.
+parley_begin_test_program(backend_tests OPTIMIZED JEMALLOC)
 parley_add_test(unit/plugins/backend parley_host parley_lab
   PLUGINS ${log_backends} backend_single_paxos backend_caspaxos object_register object_kv)
+
+parley_begin_test_program(protocol_tests OPTIMIZED JEMALLOC)
 parley_add_test(sim/mutations parley_fixtures PLUGINS ${log_backends}
   NEEDS backend_mutants authenticator_interactive ${plugins})
 parley_add_test(unit/oracle parley_storms PLUGINS object_oracle ${topologies})
