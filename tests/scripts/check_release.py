@@ -4,6 +4,7 @@
 The exit status is 0 if every job has passed, 1 if one has failed, and 3 if jobs remain.
 """
 import argparse
+import math
 import os
 import signal
 import sys
@@ -47,6 +48,9 @@ def report(jobs: list[Job], runner: Runner) -> int:
     listing = runner.logs / "remaining.txt"
     listing.write_text("".join(f"{job.name}\n" for job in remaining))
     print(f"{len(remaining)} jobs remain ({listing}). Repeat the command to continue.")
+    longest = max(remaining, key=lambda job: job.seconds)
+    print(f"The longest, {longest.name}, starts only if more than "
+          f"{math.ceil(longest.seconds / 60)} minutes of a call are left after its build.")
     return 1 if failed else 3
 
 
@@ -80,7 +84,10 @@ def main() -> int:
     try:
         runner.run(jobs)
     except KeyboardInterrupt:
-        print("\nThe check was interrupted, and the running jobs were stopped.")
+        print("\nThe check was interrupted. Repeat the command to continue.", flush=True)
+        # A shell leaves a loop around this command only if the command dies of the signal.
+        signal.signal(signal.SIGINT, signal.SIG_DFL)
+        signal.raise_signal(signal.SIGINT)
     except InputsChanged:
         pass  # The next line reports it.
     if not inputs.are_current():

@@ -10,7 +10,7 @@ from pathlib import Path
 
 from check_release import report
 from job_runner import InputsChanged, Job, Results, Runner
-from release_jobs import digest_of, read_tree
+from release_jobs import change_times, digest_of, read_tree
 
 # A job records its start, and then runs the file with its name if there is one.
 JOB = 'cd "$0"; echo "$1" >>started; [[ ! -e ${1/\\//_} ]] || source "./${1/\\//_}"'
@@ -106,6 +106,10 @@ class RunnerTest(unittest.TestCase):
             trees.append(read_tree(self.folder))
         self.define("ignored", "text")
         self.assertEqual(read_tree(self.folder), trees[-1])
+        times = change_times(self.folder)
+        subprocess.run("sleep 0.1; echo 2 >other", shell=True, check=True, cwd=self.folder)
+        self.assertEqual(read_tree(self.folder), trees[-1])
+        self.assertNotEqual(change_times(self.folder), times)
 
 
 if __name__ == "__main__":

@@ -2,13 +2,13 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # `./dev lint`: the linters of each language, on every source that is not listed in
-# lint_exempt.txt. Sourced by `dev`. It does not use Git, so it also works in a source archive.
+# lint_exempt.txt. Sourced by `dev`. It needs no Git, so it also works in a source archive.
 
 readonly lint_exempt=tests/scripts/lint_exempt.txt
 # Versions before 21 also run every check on the system headers, which takes several times as long.
 readonly clang_tidy_versions=(22 21 20 19 18)
 
-# `./dev check-release` has checked every unit of this commit, which is the latest release.
+# The latest release, in which every unit has passed.
 readonly linted_release=9cfddc7e
 
 ensure_clang_tidy() { ensure_packages "$(any_of "${clang_tidy_versions[@]/#/clang-tidy-}")"; }
@@ -97,6 +97,8 @@ select_units() {
   local changed
   if $only_changed && git cat-file -e "$linted_release" 2>/dev/null &&
     changed=$(changed_files "$linted_release") && [[ $changed != *.clang-tidy* ]]; then
+    # A file that is no longer exempt has never been checked.
+    changed+=$'\n'$(git diff "$linted_release" -- "$lint_exempt" | sed -n 's/^-//p')
     awk 'NR == FNR { changed[$0]; next }
       { for (i = 1; i <= NF; ++i) if ($i in changed) { print; next } }' <(echo "$changed") -
   else

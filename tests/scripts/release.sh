@@ -161,5 +161,7 @@ verb_check_release() {
   ensure_packages python3
   configure_gcc
   toolchain=$(build_package_versions)
+  # No job installs these two programs, and some checks are skipped without them.
+  toolchain+=$(rustc --version 2>/dev/null || true)$(micromamba --version 2>/dev/null || true)
   exec /usr/bin/python3 -B tests/scripts/check_release.py --toolchain "$toolchain" "$@"
 }

@@ -25,7 +25,7 @@ UNPREPARED_STAGES = ("lint", "distribution")
 # An area reads files with these suffixes only if one of its strings matches the pattern.
 OPTIONAL_INPUTS = {".md": r"\.md|docs", ".py": r"\.py", ".sh": r"\.sh"}
 # These variables change what is built or which cases run.
-SETTINGS = re.compile(r"PARLEY_|GTEST_|CTEST_|CMAKE_|[A-Z]+SAN_OPTIONS$|(CXX|LD)(FLAGS)?$")
+SETTINGS = re.compile(r"PARLEY_|[GC]TEST_|CMAKE_|TLA2|[A-Z]+SAN_OPTIONS$|(CXX|LD)(FLAGS)?$")
 
 
 def sanitized_areas(build: str) -> re.Pattern[str]:
@@ -63,12 +63,22 @@ def digest_of(parts: Iterable[str]) -> str:
     return hashlib.sha256("\0".join(parts).encode(errors="surrogateescape")).hexdigest()
 
 
-def read_tree(root: Path) -> dict[str, str]:
-    """Returns a digest of each file that Git does not ignore, committed or not."""
+def list_files(root: Path) -> list[str]:
+    """The files that Git does not ignore, committed or not."""
     names = subprocess.run(["git", "ls-files", "-z", "--cached", "--others", "--exclude-standard"],
                            cwd=root, check=True, stdout=subprocess.PIPE).stdout.split(b"\0")
+    return sorted(name for name in map(os.fsdecode, names) if name and os.path.lexists(root / name))
+
+
+def change_times(root: Path) -> dict[str, int]:
+    """Unlike digests, these also show an edit that was undone, which a build may have seen."""
+    return {name: (root / name).lstat().st_ctime_ns for name in list_files(root)}
+
+
+def read_tree(root: Path) -> dict[str, str]:
+    """Returns a digest of each file."""
     tree = {}
-    for name in sorted(map(os.fsdecode, names)):
+    for name in list_files(root):
         path = root / name
         if path.is_symlink():
             tree[name] = f"link to {os.readlink(path)}"
@@ -107,6 +117,7 @@ class Inputs:
     """A job's inputs are the tree, the installed compiler and libraries, and the settings."""
 
     def __init__(self, build: Path, toolchain: str) -> None:
+        self.times = change_times(ROOT)
         self.tree = read_tree(ROOT)
         settings = sorted(f"{name}={value}" for name, value in os.environ.items()
                           if SETTINGS.match(name))
@@ -123,4 +134,4 @@ class Inputs:
         return digest_of([job.name, self.machine, *(areas or [self.of_tree])])
 
     def are_current(self) -> bool:
-        return read_tree(ROOT) == self.tree
+        return change_times(ROOT) == self.times

@@ -7,7 +7,7 @@
 
 # record_skipped FOLDER: writes FOLDER/skipped.txt from CTest's log of the run that just ended.
 # GoogleTest prints "FILE:LINE: Skipped", the reason, and "[  SKIPPED ] NAME (N ms)".
-# Other programs print a line "SKIPPED REASON".
+# Python's unittest ends with "OK (skipped=N)". Other programs print a line "SKIPPED REASON".
 record_skipped() {
   [[ -f $1/Testing/Temporary/LastTest.log ]] || return 0
   awk '
@@ -20,6 +20,7 @@ record_skipped() {
     }
     in_reason { sub(/^SKIPPED: /, ""); if ($0 != "") reason = reason " " $0; next }
     /:[0-9]+: Skipped$/ { in_reason = 1 }
+    /^OK \(skipped=[0-9]+\)$/ { printf "%s: some cases %s\n", program, $2 }
     !in_test && sub(/^ *SKIPPED:? /, "") { printf "%s: %s\n", program, $0 }
   ' "$1/Testing/Temporary/LastTest.log" | LC_ALL=C sort -u >"$1/skipped.txt"
 }

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# Runs the stages of .ci/run and of `./dev check-release`. Each stage runs exactly once, even if an
+# Runs the stages of .ci/run and of `./dev check`. Each stage runs exactly once, even if an
 # earlier one failed, and report_stages fails if any did.
 
 stage_results=()
