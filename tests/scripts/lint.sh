@@ -130,7 +130,7 @@ run_clang_tidy() {
   compile build-lint generated_headers "${precompiled[@]}" || return
   settings=$(tidy_settings | sha256sum) || return
   units=$(tidy_units "$@" | select_units) || return
-  say "clang-tidy on $(wc -w <<<"$units") of $# files"
+  say "clang-tidy on $(grep -c . <<<"$units") units"
   TIDY_COMMAND=$(clang_tidy) TIDY_FILTER=$filter TIDY_SETTINGS=$settings \
     xargs -r -L 1 -P "$(nproc)" tests/scripts/tidy_unit.sh <<<"$units" 2>&1 |
     sed -E '/^[0-9]+ warnings? generated\.$/d'
