@@ -77,12 +77,24 @@ class Process:
             self.child = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=output,
                                           stderr=subprocess.STDOUT, process_group=0)
 
+    def group_is_running(self) -> bool:
+        """A zombie does not count, because a container may have no process that reaps it."""
+        for name in filter(str.isdigit, os.listdir("/proc")):
+            with contextlib.suppress(OSError, ValueError):  # The process has just ended.
+                fields = Path("/proc", name, "stat").read_bytes().rpartition(b")")[2]
+                state, _, group = fields.split()[:3]
+                if int(group) == self.child.pid and state != b"Z":
+                    return True
+        return False
+
     def stop(self) -> None:
-        with contextlib.suppress(ProcessLookupError, PermissionError, subprocess.TimeoutExpired):
-            os.killpg(self.child.pid, signal.SIGTERM)
-            self.child.wait(STOP_SECONDS)
-        with contextlib.suppress(ProcessLookupError, PermissionError):
-            os.killpg(self.child.pid, signal.SIGKILL)
+        """The command may end at once, while a process that it has started still cleans up."""
+        for number in (signal.SIGTERM, signal.SIGKILL):
+            with contextlib.suppress(ProcessLookupError, PermissionError):
+                os.killpg(self.child.pid, number)
+            deadline = time.monotonic() + STOP_SECONDS
+            while self.group_is_running() and time.monotonic() < deadline:
+                time.sleep(0.05)
         self.child.wait()
 
     def lines(self) -> list[str]:

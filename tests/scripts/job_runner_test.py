@@ -2,7 +2,6 @@
 """Tests how `./dev check-release` resumes, with jobs that are small scripts and a fake deadline."""
 import contextlib
 import io
-import os
 import subprocess
 import tempfile
 import unittest
@@ -57,10 +56,11 @@ class RunnerTest(unittest.TestCase):
         self.assertEqual(self.call(A, B, C), (0, "build a"))
 
     def test_the_deadline_stops_a_job_and_the_others_then_go_first(self) -> None:
-        self.define("stage_a", 'trap "exit 0" TERM; sleep 600 & echo $! >child; touch late; wait')
+        self.define("stage_a", """trap 'exit 0' TERM
+            (trap 'sleep 0.3; touch cleaned; exit' TERM; touch late; while :; do sleep .1; done) &
+            wait""")
         self.assertEqual(self.call(A, B), (3, "build a"))
-        child = Path("/proc", (self.folder / "child").read_text().strip(), "cwd")
-        self.assertFalse(os.path.exists(child), "a process has outlived its job")
+        self.assertTrue((self.folder / "cleaned").exists(), "the job's child must end in its time")
         self.assertEqual(self.call(A, B), (3, "build b build a"))
 
     def test_no_job_runs_without_its_build(self) -> None:
