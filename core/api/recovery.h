@@ -32,6 +32,11 @@ inline constexpr PortId port_partly_confirmed{0xFE02};
 /// peers take for the members, and all hosts. The members in the backend's log may be outdated.
 inline constexpr PortId port_recovery_peers{0xFE03};
 
+/// A Submit without a value that needs no reply, during a recovery with `last_append_only`. The
+/// peers have had time to answer, so the append counts as never synced. The backend should stop
+/// waiting for them, and finish its recovery as after an ordinary crash. The node repeats it.
+inline constexpr PortId port_dismiss_torn_append{0xFE04};
+
 struct PrincipalsForm {
   void write(Writer& out, const PrincipalSet& value) const { out.principals(value); }
   PrincipalSet read(Reader& in) const { return in.principals(limits::principals_count_max); }

@@ -32,8 +32,8 @@ struct StoreReport {
   enum class Condition : std::uint8_t {
     Unchecked,  ///< The store cannot inspect its files.
     Intact,     ///< Also an empty directory.
-    /// The last append is incomplete. A crash may have torn it before it was synced, or it may
-    /// have been acknowledged and damaged later. Opening the store drops it.
+    /// The last append is incomplete, the store has no record of its sync, and an interrupted
+    /// write explains its bytes. Opening the store drops it, and the node takes it for a crash.
     TornTail,
     /// Data that was synced is damaged or missing. Opening the store fails.
     Damaged,
@@ -42,6 +42,10 @@ struct StoreReport {
   std::string detail{};  ///< For TornTail and Damaged: the file, the byte and what was found.
   std::uint64_t files = 0;
   std::uint64_t bytes = 0;
+  /// For TornTail: opening the store drops this file's bytes from `torn_offset` on. The node keeps
+  /// a copy of them. It is empty if no bytes are dropped.
+  std::filesystem::path torn_file{};
+  std::uint64_t torn_offset = 0;
 };
 
 /// Verifies a store's files on any thread while the store is in use. It calls `pace` with the size

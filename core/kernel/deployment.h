@@ -290,6 +290,8 @@ struct Deployment {
   }
   std::shared_ptr<const struct BackupSettings> backup{};  ///< Likewise.
   bool spread_leaders = true;
+  /// Who must have answered before empty nodes found a cluster (docs/operating/histories.md).
+  enum class FoundingRule : std::uint8_t { Majority, All, Never } founding = FoundingRule::Majority;
 };
 
 /// The default number of the entry at `position`, counting objects, then programs, then DApps.

@@ -77,6 +77,9 @@ struct Boot {
   /// Without it the node neither identifies nor compares histories, like release 0.2.0.
   std::optional<Founding> founding{};
   bool uses_router = true;  ///< False only to replay a trace from before router.h.
+  /// A torn append counts as a crash once the peers have had time to answer. False only to replay a
+  /// trace of release 0.4.0 or earlier, in which it stayed a possible loss.
+  bool dismisses_torn_appends = true;
 };
 
 /// A frame whose evidence was checked with Node::inspect and convinced this node.

@@ -28,7 +28,8 @@ void Node::State::add_guard(const Boot& boot) {
   if (!boot.loss || objects.empty()) return;
   auto machine = std::make_unique<RecoveryGuard>(
       *tables, self, objects, *boot.loss,
-      boot.founding ? tables->make_history_check(*tables, self, *boot.founding) : nullptr);
+      boot.founding ? tables->make_history_check(*tables, self, *boot.founding) : nullptr,
+      boot.dismisses_torn_appends);
   guard = machine.get();
   for (const InstanceRoute* route : objects) {
     const auto log = boot.recovered.find(route->id);

@@ -21,7 +21,7 @@ namespace parley {
 namespace {
 
 constexpr std::string_view magic = "PARLEYTR";
-constexpr std::uint8_t trace_version = 9;
+constexpr std::uint8_t trace_version = 10;
 /// The last that release 0.3.0 wrote. Only the rules of recovery differ.
 constexpr std::uint8_t trace_version_earlier_rules = 8;
 /// The first with reloads, and with settings in its header.
@@ -36,6 +36,8 @@ constexpr std::uint8_t boot_suspension_mark = 0x40;
 constexpr std::uint8_t boot_founding_mark = 0x41;
 /// In front of that, if the Boot has `uses_router`.
 constexpr std::uint8_t boot_router_mark = 0x48;
+/// In front of that, from version 10 on, if the Boot has `dismisses_torn_appends`.
+constexpr std::uint8_t boot_dismissal_mark = 0x49;
 constexpr std::size_t part_size_max = limits::frame_size_max * 4;
 
 // Tags of inputs in the order of the variant; numbers are for ever.
@@ -148,6 +150,8 @@ std::optional<NodeInput> read_input(Tag tag, Reader& in, std::uint32_t principal
         const InstanceId instance{in.u16()};
         boot.recovered.emplace(instance, read_recovered(in));
       }
+      boot.dismisses_torn_appends = Reader{in}.u8() == boot_dismissal_mark;
+      if (boot.dismisses_torn_appends) in.u8();
       boot.uses_router = Reader{in}.u8() == boot_router_mark;
       if (boot.uses_router) in.u8();
       boot.founding = read_founding(in);
@@ -272,6 +276,7 @@ Bytes encode_input(const NodeInput& input) {
                      out.u16(instance.value);
                      write_recovered(out, recovered);
                    }
+                   if (boot.dismisses_torn_appends) out.u8(boot_dismissal_mark);
                    if (boot.uses_router) out.u8(boot_router_mark);
                    if (boot.founding) {
                      out.u8(boot_founding_mark);

@@ -18,6 +18,7 @@ namespace {
 constexpr TimerId timer_guard_grace{1};
 constexpr TimerId timer_guard_retry{2};
 constexpr TimerId timer_guard_report{3};
+constexpr TimerId timer_guard_torn{5};
 constexpr Duration guard_retry_min = 25ms;
 constexpr Duration guard_retry_max = 800ms;
 constexpr std::uint64_t start_tokens = std::uint64_t{1} << 62;
@@ -32,8 +33,13 @@ constexpr std::uint64_t silent_request_bit = std::uint64_t{1} << 17;
 
 RecoveryGuard::RecoveryGuard(const Tables& tables, PrincipalId self,
                              const std::vector<const InstanceRoute*>& objects, DataLoss found,
-                             std::unique_ptr<HistoryCheck> histories)
-    : tables_(&tables), self_(self), found_(found), histories_(std::move(histories)) {
+                             std::unique_ptr<HistoryCheck> histories, bool dismisses_torn_appends)
+    : tables_(&tables),
+      self_(self),
+      found_(found),
+      histories_(std::move(histories)),
+      dismisses_torn_appends_(dismisses_torn_appends &&
+                              !(histories_ && histories_->has_earlier_rules())) {
   for (const InstanceRoute* route : objects) add_object(*route);
 }
 
@@ -188,6 +194,7 @@ void RecoveryGuard::advance_histories(Effects& effects) {
     if (recovers && (loss_ || recovery::first_unrecoverable(*tables_, self_, true) != nullptr)) {
       own_.recoveries[id] = {own_.lineage.current().token + ++episodes_, false};
       own_changed_ = own_.torn = true;
+      dismisses_torn_appends_ = false;  // No sync mark speaks for an empty directory.
       instruct_backends(effects);
       continue;
     }
@@ -307,6 +314,7 @@ void RecoveryGuard::ask_again(Effects& effects) {
 void RecoveryGuard::on_timer(TimerId timer, Effects& effects) {
   if (timer == HistoryCheck::timer) return histories_->on_timer();
   if (timer == timer_guard_retry) return ask_again(effects);
+  if (timer == timer_guard_torn) return dismiss_torn_append(effects);
   if (timer == timer_guard_report) {
     report_timer_runs_ = false;
     return report(effects);
@@ -421,8 +429,10 @@ bool RecoveryGuard::needs_witnesses(const Guarded& guarded) const {
   return guarded.policy == OnDataLoss::Refuse && histories_ && !histories_->has_earlier_rules();
 }
 
+/// Only in the replay of a trace from before Boot::dismisses_torn_appends.
 bool RecoveryGuard::doubts_last_vote(const Guarded& guarded) const {
-  return own_.torn && !guarded.confirmed && guarded.had_records && needs_witnesses(guarded);
+  return !dismisses_torn_appends_ && own_.torn && !guarded.confirmed && guarded.had_records &&
+         needs_witnesses(guarded);
 }
 
 /// Another member's torn append may have held the only record of this node's last vote. If the
@@ -443,9 +453,36 @@ void RecoveryGuard::give_up(const Guarded& guarded) {
   own_changed_ = true;
 }
 
-bool RecoveryGuard::is_confirmed(const Guarded& guarded) const {
+bool RecoveryGuard::awaits_all_members(const Guarded& guarded) const {
+  return own_.torn && guarded.policy == OnDataLoss::Refuse && !guarded.confirmed;
+}
+
+bool RecoveryGuard::has_only_torn_append(const Guarded& guarded) const {
+  if (!dismisses_torn_appends_ || loss_ || own_.refused) return false;
+  const auto request = own_.recoveries.find(guarded.route->id);
+  if (request != own_.recoveries.end()) return request->second.last_append_only;
+  return awaits_all_members(guarded) && !has_unrepaired_loss();
+}
+
+/// The timer starts again while a backend has not finished, as one with gaps in its log cannot.
+void RecoveryGuard::dismiss_torn_append(Effects& effects) {
+  torn_timer_runs_ = false;
+  for (const Guarded& each : objects_) {
+    if (!has_only_torn_append(each)) continue;
+    has_dismissed_ = true;
+    if (awaits_all_members(each)) {
+      own_.torn = false;
+      own_changed_ = true;
+    } else {
+      effects.push_back(Local{
+          port_dismiss_torn_append, RequestId{silent_request_bit | each.route->id.value}, {}});
+    }
+  }
+  confirm_objects(effects);
+}
+
+bool RecoveryGuard::is_confirmed(const Guarded& guarded, bool needs_all) const {
   if (!guarded.has_history) return false;
-  const bool needs_all = own_.torn && guarded.policy == OnDataLoss::Refuse;
   PrincipalSet present = confirming_ | PrincipalSet{self_};
   // A member that has lost data cannot tell whether a torn append held a vote.
   for (const auto& [peer, stale] : stale_peers_) {
@@ -455,7 +492,8 @@ bool RecoveryGuard::is_confirmed(const Guarded& guarded) const {
   if (guarded.master && !needs_all) {
     const Guarded* master = find(*guarded.master);
     const PrincipalSet& members = guarded.members->members;
-    return master == nullptr || is_confirmed(*master) ||
+    return master == nullptr ||
+           is_confirmed(*master, own_.torn && master->policy == OnDataLoss::Refuse) ||
            (members.size() > 1 && present.includes(members));
   }
   const auto is_enough = [&](const PrincipalSet& members) {
@@ -477,7 +515,11 @@ void RecoveryGuard::confirm_objects(Effects& effects) {
   if (!settled_ || own_.refused) return;
   bool awaits_all = false;
   for (Guarded& each : objects_) {
-    if (!each.confirmed && is_confirmed(each)) {
+    if (!torn_timer_runs_ && has_only_torn_append(each) && is_confirmed(each, false)) {
+      torn_timer_runs_ = true;
+      effects.push_back(SetTimer{timer_guard_torn, torn_append_patience, torn_append_patience});
+    }
+    if (!each.confirmed && is_confirmed(each, awaits_all_members(each))) {
       if (doubts_last_vote(each) && shares_torn_append_with_minority(each)) give_up(each);
       each.confirmed = true;
       own_changed_ = frozen_.erase(each.route->id) > 0 || own_changed_;
@@ -561,8 +603,8 @@ Participation RecoveryGuard::participation(InstanceId instance) const {
   if (own_.refused) return Participation::Refused;
   const Guarded* guarded = find(instance);
   if (guarded == nullptr) return Participation::Voting;
-  const bool awaits_all = own_.torn && guarded->policy == OnDataLoss::Refuse && !guarded->confirmed;
-  if (awaits_all || own_.recoveries.contains(instance)) return Participation::Recovering;
+  if (awaits_all_members(*guarded) || own_.recoveries.contains(instance))
+    return Participation::Recovering;
   return guarded->confirmed && guarded->has_history ? Participation::Voting
                                                     : Participation::Unconfirmed;
 }

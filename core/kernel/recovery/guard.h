@@ -8,6 +8,9 @@
 // after a majority of the object's members has. If a peer or the store reports a loss, backends
 // that can recover are told to (core/api/recovery.h); with any other the node refuses to go on.
 //
+// A torn append begins as such a loss, so that peers which know of it can restore it. If they stay
+// silent, the guard dismisses it as the crash that it almost certainly is.
+//
 // A loss that no answering peer can know of goes unnoticed until one that knows returns.
 #pragma once
 
@@ -28,6 +31,8 @@ class RecoveryGuard final : public Machine {
  public:
   /// How long a starting node waits for all peers to answer before a majority is enough.
   static constexpr Duration grace = 400ms;
+  /// How long a node with a torn append waits for the other peers once a majority has answered.
+  static constexpr Duration torn_append_patience = 2s;
   /// How often at most the node tells its peers how long its logs are, and writes down theirs.
   static constexpr Duration report_interval = 250ms;
   /// A Submit without a reply: one of the functions below returned true.
@@ -51,7 +56,8 @@ class RecoveryGuard final : public Machine {
   /// `tables` outlives the guard. `objects` are those of recovery::guarded_objects.
   RecoveryGuard(const Tables& tables, PrincipalId self,
                 const std::vector<const InstanceRoute*>& objects, DataLoss found,
-                std::unique_ptr<HistoryCheck> histories = nullptr);
+                std::unique_ptr<HistoryCheck> histories = nullptr,
+                bool dismisses_torn_appends = false);
 
   void step(const Input& input, Effects& effects) override;
   void encode(StateWriter& out) const override;
@@ -92,6 +98,8 @@ class RecoveryGuard final : public Machine {
   bool has_lost(InstanceId instance) const { return histories_ && histories_->has_lost(instance); }
   /// Whether some object has yet to make up for a loss of more than the last append.
   bool has_unrepaired_loss() const;
+  /// Whether this start has stopped waiting for peers that might know of its torn append.
+  bool has_dismissed_torn_append() const { return has_dismissed_; }
   /// Set once a loss of more than the last append is known in this start.
   const std::optional<Loss>& loss() const { return loss_; }
   const std::map<PrincipalId, StalePeer>& stale_peers() const { return stale_peers_; }
@@ -164,7 +172,10 @@ class RecoveryGuard final : public Machine {
   bool doubts_last_vote(const Guarded& guarded) const;
   bool shares_torn_append_with_minority(const Guarded& guarded) const;
   void give_up(const Guarded& guarded);
-  bool is_confirmed(const Guarded& guarded) const;
+  bool awaits_all_members(const Guarded& guarded) const;
+  bool has_only_torn_append(const Guarded& guarded) const;
+  void dismiss_torn_append(Effects& effects);
+  bool is_confirmed(const Guarded& guarded, bool needs_all) const;
   PrincipalSet first_peers() const;
   std::vector<HistoryCheck::ObjectView> object_views() const;
   void advance_histories(Effects& effects);
@@ -197,6 +208,7 @@ class RecoveryGuard final : public Machine {
   DataLoss found_;
   std::vector<Guarded> objects_;
   OwnedCheck histories_;
+  bool dismisses_torn_appends_;
 
   // Durable.
   Own own_{};
@@ -228,6 +240,8 @@ class RecoveryGuard final : public Machine {
   bool report_wanted_ = false;
   bool resumes_recovery_ = false;  ///< A reload has started an object that had not recovered.
   bool report_timer_runs_ = false;
+  bool torn_timer_runs_ = false;
+  bool has_dismissed_ = false;
 };
 
 }  // namespace parley

@@ -347,6 +347,7 @@ void RecoveryGuard::encode(StateWriter& out) const {
   out.varint(last_record_.value);
   out.varint(static_cast<std::uint64_t>(retry_after_.count()));
   if (histories_) histories_->encode(out);
+  if (torn_timer_runs_) out.flag(true);
 }
 
 }  // namespace parley

@@ -79,6 +79,7 @@ void CasPaxos::on_submit(const Submit& submit, Effects& effects) {
   if (submit.port == port_expect_partitions) return chores_.on_expect_partitions(submit, effects);
   if (submit.port == port_reconfigure) return eras_.on_reconfigure(submit, effects);
   if (submit.port == port_recovery) return on_recovery_request(submit, effects);
+  if (submit.port == port_dismiss_torn_append) return sweeps_.dismiss_torn_append(effects);
   if (submit.port == port_recovery_peers) return recovery_.on_peers_hinted(submit);
   // Registers keep no history that could rule out a fork, so the suspicion is never withdrawn.
   if (submit.port == port_suspect_fork || submit.port == port_partly_confirmed) return;

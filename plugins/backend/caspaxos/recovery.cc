@@ -20,6 +20,12 @@ void Recovery::on_peers_hinted(const Submit& submit) {
   if (episode_) episode_->hinted |= as_principals.read(in);
 }
 
+bool Recovery::dismiss_torn_append(Effects& effects) {
+  if (!episode_ || !episode_->loss.last_append_only) return false;
+  finish(effects);
+  return true;
+}
+
 List Recovery::next_probe() {
   episode_->pings.clear();
   return {.is_probe = true};

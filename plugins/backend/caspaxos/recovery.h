@@ -29,6 +29,8 @@ class Recovery {
   /// Precondition: the member has no round in progress.
   void begin(RequestId request, const RecoveryRequest& loss, Effects& effects);
   void on_peers_hinted(const Submit& submit);
+  /// Returns whether that has ended the recovery.
+  bool dismiss_torn_append(Effects& effects);
   PrincipalSet hinted() const { return episode_ ? episode_->hinted : PrincipalSet{}; }
   /// Adds what a recovering node needs to know of this one.
   void describe(Listing& listing) const;

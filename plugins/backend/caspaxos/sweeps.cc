@@ -56,6 +56,10 @@ void Sweeps::advance_recovery(Effects& effects) {
   if (!recovery_->is_active()) sweeps_.clear();
 }
 
+void Sweeps::dismiss_torn_append(Effects& effects) {
+  if (recovery_->dismiss_torn_append(effects)) sweeps_.clear();
+}
+
 void Sweeps::begin_page(Sweep sweep, Effects& effects) {
   List& list = sweep.list;
   // An answer to an earlier incarnation must not count, and branches are never reused.

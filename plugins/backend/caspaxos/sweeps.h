@@ -34,6 +34,7 @@ class Sweeps {
   void on_digest(std::uint64_t digest, Effects& effects);
   void probe_for_recovery(Effects& effects);
   void advance_recovery(Effects& effects);
+  void dismiss_torn_append(Effects& effects);
   /// Returns whether the member has answered.
   bool on_list(PrincipalId issuer, const List& list, Effects& effects);
   [[nodiscard]] SweepResult on_listing(PrincipalId issuer, Listing listing, Effects& effects);

@@ -29,6 +29,7 @@ void MultiPaxos::on_submit(const Submit& submit, Effects& effects) {
   if (submit.port == port_reconfigure) return on_reconfigure(submit, effects);
   if (submit.port == port_transfer_leadership) return on_transfer_request(submit, effects);
   if (submit.port == port_recovery) return on_recovery_request(submit, effects);
+  if (submit.port == port_dismiss_torn_append) return dismiss_torn_append(effects);
   if (submit.port == port_partly_confirmed) return skip_ballots(submit);
   if (submit.port == port_recovery_peers) {
     Reader in{submit.value};

@@ -58,6 +58,7 @@ inline constexpr std::uint64_t uncommitted_bytes_max = std::uint64_t{64} << 20;
 
 class MultiPaxos final : public Machine,
                          public ReplicaReporter,
+                         public SalvageableBackend,
                          public CheckpointBackend,
                          public ObservableBackend,
                          public DirectBackend,
@@ -73,6 +74,8 @@ class MultiPaxos final : public Machine,
   const Object* committed_state() const override { return &replica_.state(); }
   std::unique_ptr<Machine> clone() const override { return std::make_unique<MultiPaxos>(*this); }
   ReplicaStatus replica_status() const override;
+  LogTip log_tip() const override { return replica_.log_tip(); }
+  std::unique_ptr<Object> state_at_tip() const override { return replica_.state_at_tip(); }
   bool takes_calls() const override;
   bool takes_follower_reads() const override;
   void step_call(DirectCall call, Effects& effects) override;
@@ -326,6 +329,7 @@ class MultiPaxos final : public Machine,
     return !recovery_->loss.last_append_only || damaged_ || restored_.discarded_log;
   }
   void on_recovery_request(const Submit& submit, Effects& effects);
+  void dismiss_torn_append(Effects& effects);
   void ask_recovery(Effects& effects);
   void on_recovery_wait_over(Effects& effects);
   void deliver_while_abstaining(const Deliver& deliver, Effects& effects);

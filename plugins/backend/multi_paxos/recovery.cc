@@ -17,6 +17,8 @@
 // The only copy of the floor's entry may be lost before the member has fetched it. The member
 // therefore keeps asking, and lowers its floor to the latest log that exists as long as fewer
 // members than a quorum have lost data.
+//
+// If only a torn append is missing and neither source answers soon, the node dismisses the append.
 #include <algorithm>
 
 #include "plugins/backend/multi_paxos/multi_paxos.h"
@@ -39,6 +41,13 @@ void MultiPaxos::on_recovery_request(const Submit& submit, Effects& effects) {
   const Duration silence = std::max(options_.lease_wait, owed_);
   effects.push_back(SetTimer{timer_recovery_wait, silence, silence});
   ask_recovery(effects);
+}
+
+/// The floor goes too, because the only member whose log reaches it may have gone down since.
+void MultiPaxos::dismiss_torn_append(Effects& effects) {
+  if (!recovery_ || has_lost_log() || (recovery_->restored && !is_member())) return;
+  if (is_member()) restored_.floor = {};
+  restore(promised_, {}, effects);
 }
 
 void MultiPaxos::ask_recovery(Effects& effects) {

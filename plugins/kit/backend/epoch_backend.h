@@ -47,6 +47,7 @@ struct Leadership {
 
 class EpochBackend : public Machine,
                      public ReplicaReporter,
+                     public SalvageableBackend,
                      public CheckpointBackend,
                      public ObservableBackend,
                      public DirectBackend,
@@ -55,6 +56,8 @@ class EpochBackend : public Machine,
   void step(const Input& input, Effects& effects) override;
   const Object* committed_state() const final { return &replica_.state(); }
   ReplicaStatus replica_status() const final;
+  LogTip log_tip() const final { return replica_.log_tip(); }
+  std::unique_ptr<Object> state_at_tip() const final { return replica_.state_at_tip(); }
   bool takes_calls() const final;
   void step_call(DirectCall call, Effects& effects) final;
   bool awaits_transfer(const LeadershipTransfer& transfer) const final;
@@ -173,7 +176,8 @@ class EpochBackend : public Machine,
     RecoveryRequest loss{};
     /// The latest epoch in which the node may have taken part before. 0: it is not known yet.
     LogicalTime fence = 0;
-    bool has_left = false;  ///< No leader consults an epoch of which it was a member.
+    bool has_left = false;      ///< No leader consults an epoch of which it was a member.
+    bool is_dismissed = false;  ///< As port_dismiss_torn_append says.
   };
   struct SuspectedFork {
     RequestId request{};
@@ -204,6 +208,7 @@ class EpochBackend : public Machine,
   void on_delay(PrincipalId node, ByteView record, Effects& effects);
 
   void on_recovery_request(const Submit& submit, Effects& effects);
+  void dismiss_torn_append(Effects& effects);
   LogicalTime durable_time() const;
   bool is_restored() const;
   void on_partly_confirmed();

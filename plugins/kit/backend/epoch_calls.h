@@ -22,6 +22,7 @@ inline void EpochBackend::on_submit(const Submit& submit, Effects& effects) {
   if (port == port_delay) return on_delay(self_, submit.value, effects);
   if (port == port_transfer_leadership) return on_transfer_request(submit, effects);
   if (port == port_recovery) return on_recovery_request(submit, effects);
+  if (port == port_dismiss_torn_append) return dismiss_torn_append(effects);
   if (port == port_partly_confirmed) return on_partly_confirmed();
   if (port == port_recovery_peers) return;  // The master knows the members.
   if (port != port_suspect_fork) return branches_.refuse(submit, 0, effects);

@@ -31,7 +31,8 @@ inline bool EpochBackend::is_restored() const {
 }
 
 inline Loss EpochBackend::loss() const {
-  if (!recovery_ || recovery_->has_left || is_restored() || bugs_.recovery_counts_lost_log)
+  if (!recovery_ || recovery_->has_left || recovery_->is_dismissed || is_restored() ||
+      bugs_.recovery_counts_lost_log)
     return Loss::None;
   return recovery_->loss.last_append_only ? Loss::LastAppend : Loss::Unbounded;
 }
@@ -50,6 +51,17 @@ inline void EpochBackend::on_recovery_request(const Submit& submit, Effects& eff
   recovery_ = Recovery{submit.request, *request};
   effects.push_back(Note{notes_.recovery_begun, {request->last_append_only ? 1U : 0U}});
   replica_.await_background_writes();
+  follow(effects);
+  on_recovery_timer(effects);
+}
+
+/// The leader of the present epoch may remember this log as damaged, so the node begins another.
+inline void EpochBackend::dismiss_torn_append(Effects& effects) {
+  if (loss() != Loss::LastAppend) return;
+  recovery_->is_dismissed = true;
+  if (abstains()) return;
+  recovery_->fence = 0;
+  await_writes(effects);
   follow(effects);
   on_recovery_timer(effects);
 }

@@ -204,7 +204,8 @@ inline void EpochBackend::encode_shared(StateWriter& out) const {
   if (recovery_) {
     write_message(out, recovery_->loss);
     out.varint(recovery_->fence);
-    out.flag(recovery_->has_left);
+    out.u8(static_cast<std::uint8_t>((recovery_->has_left ? 1 : 0) |
+                                     (recovery_->is_dismissed ? 2 : 0)));
   }
   if (fork_) {
     out.varint(fork_->last);

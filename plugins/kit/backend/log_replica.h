@@ -24,6 +24,7 @@
 #include "core/api/checkpoint.h"
 #include "core/api/effects.h"
 #include "core/api/refinement.h"
+#include "core/api/salvage.h"
 #include "core/api/state_writer.h"
 #include "plugins/kit/backend/image_transfer.h"
 #include "plugins/kit/backend/log_records.h"
@@ -78,6 +79,10 @@ class LogReplica {
   /// Effect: what an earlier life kept is here. Returns its facts; empty: there was
   /// none. `founders` are the members until a record names others.
   Bytes recover(const Recovered& recovered, SharedMembership founders, Effects& effects);
+
+  /// These two implement SalvageableBackend.
+  LogTip log_tip() const { return {log_.tip().time, log_.last()}; }
+  std::unique_ptr<Object> state_at_tip() const;
 
   /// The answer of the committed state. Precondition: the method only reads.
   Bytes read(ByteView method) { return state_->apply(method); }
@@ -308,6 +313,14 @@ inline void LogReplica::replay(ChangeRecord& record, Effects& effects) {
     ++index;
   }
   commit_to(std::min(record.commit, log_.last()), effects, [](EntryIndex, Bytes) {});
+}
+
+inline std::unique_ptr<Object> LogReplica::state_at_tip() const {
+  std::unique_ptr<Object> state = state_->clone();
+  for (EntryIndex index = commit_ + 1; index <= log_.last(); ++index) {
+    if (log_.entry(index).kind == EntryKind::Method) state->apply(log_.entry(index).bytes);
+  }
+  return state;
 }
 
 inline void LogReplica::append(LogEntry entry) {
