@@ -401,7 +401,8 @@ std::vector<std::string> changed_tables(const Deployment& running, const Deploym
     if (!std::ranges::equal(running.*list, next.*list, same)) names.emplace_back(name);
   };
   using D = const Deployment&;
-  compare("deployment", [](D d) { return std::tie(d.allow_founding, d.spread_leaders); });
+  compare("deployment",
+          [](D d) { return std::tie(d.founding, d.allow_founding, d.spread_leaders); });
   compare("plugins", [](D d) { return d.plugin_directories; });
   compare_lists("principals", &Deployment::principals, [](const auto& a, const auto& b) {
     return a.address == b.address && a.listen == b.listen && a.metrics == b.metrics &&

@@ -17,9 +17,13 @@ constexpr parley_field deployment_fields[] = {
      "Name of the deployment; every signature and MAC covers it, so it can never change."},
     {"data_dir", type_path, 1, nullptr, 0, 0,
      "Directory for the nodes' data and keys, with one subdirectory per node."},
+    {"founding", type_choice, 0, "majority", 0, 0,
+     "Which hosts of a store must answer, all without data, before they found it anew. Generated "
+     "files have \"all\" for a new cluster and \"never\" for one that exists. A node reads it "
+     "when it starts, and `parley run --force-founding` overrides it."},
     {"allow_founding", PARLEY_FIELD_BOOL, 0, "true", 0, 0,
-     "Whether nodes without data may found a new cluster. Set it to false in every host's file "
-     "once the cluster is in service. A node reads it when it starts."},
+     "With false, nodes never found a cluster, whatever `founding` says, and they refuse "
+     "`--force-founding`."},
     {"spread_leaders", PARLEY_FIELD_BOOL, 0, "true", 0, 0,
      "Whether the leaders of objects with the same members are spread evenly over them."},
 };
@@ -376,6 +380,7 @@ constexpr std::string_view references_forms[] = {"digest", "nested"};
 constexpr std::string_view link_kinds[] = {"tcp", "tls", "udp", "multicast"};
 constexpr std::string_view log_levels[] = {"trace", "debug", "info", "warn", "error"};
 constexpr std::string_view log_formats[] = {"text", "json"};
+constexpr std::string_view founding_rules[] = {"all", "majority", "never"};
 constexpr std::string_view outage_responses[] = {"error", "close"};
 constexpr std::string_view compatible_servers[] = {"redis-7", "valkey-9", "valkey-9-cluster"};
 
@@ -415,6 +420,7 @@ std::span<const parley_field> use_fields() {
 std::span<const std::string_view> choices_of(std::string_view key) {
   if (key == "kind") return link_kinds;
   if (key == "references") return references_forms;
+  if (key == "founding") return founding_rules;
   if (key == "format") return log_formats;
   if (key == "on_outage") return outage_responses;
   if (key == "compatibility") return compatible_servers;

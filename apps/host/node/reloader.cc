@@ -219,6 +219,8 @@ Result<Reloader::Prepared> Reloader::prepare(const ReloadRequest& request) const
                           : "changed " + comma_separated(changed);
   if (tables_->deployment.allow_founding != next.deployment.allow_founding)
     prepared.message += "; allow_founding takes effect at the next start";
+  if (tables_->deployment.founding != next.deployment.founding)
+    prepared.message += "; founding takes effect at the next start";
   if (!kept.empty()) {
     prepared.message += "; " + comma_separated(kept) +
                         " stays accepted until the next reload, for nodes that have not switched";
