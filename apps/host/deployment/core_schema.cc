@@ -18,9 +18,9 @@ constexpr parley_field deployment_fields[] = {
     {"data_dir", type_path, 1, nullptr, 0, 0,
      "Directory for the nodes' data and keys, with one subdirectory per node."},
     {"founding", type_choice, 0, "majority", 0, 0,
-     "Which hosts of a store must answer, all without data, before they found it anew. Generated "
-     "files have \"all\" for a new cluster and \"never\" for one that exists. A node reads it "
-     "when it starts, and `parley run --force-founding` overrides it."},
+     "Which hosts of a store must answer, all without data, before they found it. Parley writes "
+     "`all` for a new cluster, and `never` for one that exists. A starting node obeys the stricter "
+     "of its own file and the applied one, unless it gets `--force-founding`."},
     {"allow_founding", PARLEY_FIELD_BOOL, 0, "true", 0, 0,
      "With false, nodes never found a cluster, whatever `founding` says, and they refuse "
      "`--force-founding`."},
@@ -426,6 +426,11 @@ std::span<const std::string_view> choices_of(std::string_view key) {
   if (key == "compatibility") return compatible_servers;
   PARLEY_ASSERT(key == "level");
   return log_levels;
+}
+
+Deployment::FoundingRule founding_rule_named(std::string_view word) {
+  if (word == "all") return Deployment::FoundingRule::All;
+  return word == "never" ? Deployment::FoundingRule::Never : Deployment::FoundingRule::Majority;
 }
 
 parley_kind plugin_kind_of(std::string_view key) {

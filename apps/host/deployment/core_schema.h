@@ -10,6 +10,7 @@
 #include <string_view>
 
 #include "core/api/plugin.h"
+#include "core/kernel/deployment.h"
 
 namespace parley::core_schema {
 
@@ -64,6 +65,8 @@ std::span<const parley_field> use_fields();
 
 /// The words that a type_choice key takes.
 std::span<const std::string_view> choices_of(std::string_view key);
+/// The default for a word that `founding` does not take.
+Deployment::FoundingRule founding_rule_named(std::string_view word);
 /// The kind of plugin that a type_plugin(s) or type_stages key names.
 parley_kind plugin_kind_of(std::string_view key);
 

@@ -92,18 +92,13 @@ void read_settings(Reading& reading, TableReader& root) {
   });
 }
 
-Deployment::FoundingRule founding_rule_named(std::string_view word) {
-  using enum Deployment::FoundingRule;
-  return word == "all" ? All : word == "never" ? Never : Majority;
-}
-
 void read_tree(Reading& reading, const TomlValue& tree) {
   TableReader root{reading, tree, "", "the file", {}, root_fields()};
   check_version(reading, root);
   read_table(reading, root, "deployment", [&](TableReader& table) {
     reading.deployment.name = table.text("name");
     reading.deployment.data_dir = table.text("data_dir");
-    reading.deployment.founding = founding_rule_named(table.text("founding"));
+    reading.deployment.founding = core_schema::founding_rule_named(table.text("founding"));
     reading.deployment.allow_founding = table.boolean("allow_founding");
     reading.deployment.spread_leaders = table.boolean("spread_leaders");
   });

@@ -53,6 +53,13 @@ const TomlValue* TomlEditor::find(const Path& path) const {
   return value;
 }
 
+std::optional<std::string> TomlEditor::written_value(const Path& path) const {
+  const TomlValue* const value = find(path);
+  if (value == nullptr) return std::nullopt;
+  const std::size_t begin = offset_of(value->span.begin);
+  return text_.substr(begin, offset_of(value->span.end) - begin);
+}
+
 void TomlEditor::set(const Path& path, const std::string& value) {
   if (const TomlValue* const old = find(path))
     return expect(splice(offset_of(old->span.begin), offset_of(old->span.end), value), path);
@@ -72,7 +79,11 @@ void TomlEditor::erase(const Path& path) {
   const std::size_t end = offset_of(entry->value.span.end);
   if (text_[offset_of(table->span.begin)] != '{') {
     const std::size_t next_line = std::min(text_.find('\n', end), text_.size() - 1) + 1;
-    return expect(splice(offset_of({entry->key_span.begin.line, 1}), next_line, ""), path);
+    std::size_t line = offset_of({entry->key_span.begin.line, 1});
+    // A last line without a line break takes the one before it along, so that this undoes `set`.
+    if (text_[next_line - 1] != '\n' && entry->key_span.begin.line > 1)
+      line -= std::string_view{text_}.substr(0, line).ends_with("\r\n") ? 2U : 1U;
+    return expect(splice(line, next_line, ""), path);
   }
   // In an inline table, one comma goes with the entry.
   const std::size_t before = text_.find_last_not_of(" \t", begin - 1);
@@ -91,8 +102,7 @@ void TomlEditor::append(const Path& path, const std::string& item) {
     const std::size_t end = offset_of(list->items.back().span.end);
     return expect(splice(end, end, ", " + item), path);
   }
-  const std::size_t begin = offset_of(list->span.begin);
-  set(path, '[' + text_.substr(begin, offset_of(list->span.end) - begin) + ", " + item + ']');
+  set(path, '[' + written_value(path).value_or("") + ", " + item + ']');
 }
 
 void TomlEditor::append_table(const std::string& header, const std::string& entries) {

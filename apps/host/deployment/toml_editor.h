@@ -5,6 +5,7 @@
 #pragma once
 
 #include <filesystem>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -22,6 +23,8 @@ class TomlEditor {
 
   /// Null if there is no such value. The next edit invalidates the pointer.
   const TomlValue* find(const Path& path) const;
+  /// A value after `=` as the text spells it; nullopt if there is none.
+  std::optional<std::string> written_value(const Path& path) const;
   /// Replaces the value, or adds the key last in its table. `value` is TOML.
   void set(const Path& path, const std::string& value);
   /// Removes the key, if it is there. Its table stays.

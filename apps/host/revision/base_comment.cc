@@ -13,9 +13,9 @@ std::size_t after_byte_order_mark(const std::string& text) {
 }
 
 /// The offset of the comment's line; npos if there is none.
-std::size_t find_base(const std::string& text) {
-  for (std::size_t at = text.find(base_prefix); at != std::string::npos;
-       at = text.find(base_prefix, at + 1)) {
+std::size_t find_comment(const std::string& text, std::string_view prefix) {
+  for (std::size_t at = text.find(prefix); at != std::string::npos;
+       at = text.find(prefix, at + 1)) {
     if (at == after_byte_order_mark(text) || text[at - 1] == '\n') return at;
   }
   return std::string::npos;
@@ -23,13 +23,32 @@ std::size_t find_base(const std::string& text) {
 
 }  // namespace
 
+std::optional<std::string> comment_after(const std::string& text, std::string_view prefix) {
+  const std::size_t at = find_comment(text, prefix);
+  if (at == std::string::npos) return std::nullopt;
+  return text.substr(at, text.find_first_of("\r\n", at) - at).substr(prefix.size());
+}
+
+std::string without_comment(std::string text, std::string_view prefix) {
+  const std::size_t at = find_comment(text, prefix);
+  if (at == std::string::npos) return text;
+  return text.erase(at, std::min(text.find('\n', at), text.size()) - at + 1);
+}
+
+std::string with_comment(std::string text, std::string_view prefix, const std::string& rest) {
+  const std::string comment = std::string{prefix} + rest;
+  if (const std::size_t at = find_comment(text, prefix); at != std::string::npos)
+    return text.replace(at, text.find_first_of("\r\n", at) - at, comment);
+  const char* const newline = text.find("\r\n") == std::string::npos ? "\n" : "\r\n";
+  return text.insert(after_byte_order_mark(text), comment + newline);
+}
+
 Result<std::optional<std::uint64_t>> base_of(const std::string& text) {
-  const std::size_t at = find_base(text);
-  if (at == std::string::npos) return std::optional<std::uint64_t>{};
-  const std::string line = text.substr(at, text.find_first_of("\r\n", at) - at);
-  const std::size_t begin =
-      std::min(line.find_first_not_of(" \t", base_prefix.size()), line.size());
-  const char* const end = line.data() + line.find_last_not_of(" \t") + 1;
+  const std::optional<std::string> rest = comment_after(text, base_prefix);
+  if (!rest) return std::optional<std::uint64_t>{};
+  const std::string& line = *rest;
+  const std::size_t begin = std::min(line.find_first_not_of(" \t"), line.size());
+  const char* const end = line.data() + (line.find_last_not_of(" \t") + 1);
   std::uint64_t number = 0;
   if (line.data() + begin < end) {
     const auto [stop, failure] = std::from_chars(line.data() + begin, end, number);
@@ -40,17 +59,11 @@ Result<std::optional<std::uint64_t>> base_of(const std::string& text) {
 }
 
 std::string without_base(std::string text) {
-  const std::size_t at = find_base(text);
-  if (at == std::string::npos) return text;
-  return text.erase(at, std::min(text.find('\n', at), text.size()) - at + 1);
+  return without_comment(std::move(text), base_prefix);
 }
 
 std::string with_base(std::string text, std::uint64_t number) {
-  const std::string comment = std::string{base_prefix} + ' ' + std::to_string(number);
-  if (const std::size_t at = find_base(text); at != std::string::npos)
-    return text.replace(at, text.find_first_of("\r\n", at) - at, comment);
-  const char* const newline = text.find("\r\n") == std::string::npos ? "\n" : "\r\n";
-  return text.insert(after_byte_order_mark(text), comment + newline);
+  return with_comment(std::move(text), base_prefix, ' ' + std::to_string(number));
 }
 
 }  // namespace parley::revision

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/revision/change_view.h"
 
+#include "apps/host/revision/founding_key.h"
 #include "apps/host/revision/settings.h"
 
 namespace parley::revision {
@@ -10,6 +11,7 @@ std::vector<std::string> differences_of_nodes(const Revision& revision, const Su
   std::map<std::string, PrincipalSet> waiting;
   for (const auto& [node, facts] : survey.local) {
     for (const auto& [key, value] : facts.own_settings) {
+      if (key == founding_key) continue;  // Release 0.4.0 takes it for a setting that it lacks.
       const std::string setting = std::string{key}.append(" = ").append(value);
       keeping[key == password_setting ? "another password" : setting].insert(node);
     }

@@ -5,6 +5,7 @@
 
 #include "apps/host/deployment/reading.h"
 #include "apps/host/deployment/toml_editor.h"
+#include "apps/host/revision/founding_key.h"
 
 namespace parley::revision {
 namespace {
@@ -114,6 +115,7 @@ SettingValues settings_of(const TomlValue& tree) {
     if (table.key == "schema" || std::ranges::count(definition_tables, table.key) > 0) continue;
     add_settings(table.value, table.key, table.key == "principals" ? 2 : 1, values);
   }
+  values.erase(founding_key);
   return values;
 }
 

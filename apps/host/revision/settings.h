@@ -28,6 +28,7 @@ SettingScope scope_of_setting(const std::string& key);
 
 /// An empty table if the text is not TOML.
 TomlValue tree_of_file(const std::string& text);
+/// Without `founding`; see founding_key.h.
 SettingValues settings_of(const TomlValue& tree);
 /// The definitions of the tree with these settings. A node that has no address among them keeps its
 /// entry.

@@ -10,6 +10,7 @@
 #include "apps/control/revision/plugin_pin.h"
 #include "apps/host/deployment/setting_warnings.h"
 #include "apps/host/revision/base_comment.h"
+#include "apps/host/revision/founding_key.h"
 #include "apps/host/revision/settings.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/host_directories.h"
@@ -201,7 +202,8 @@ std::string file_hash_of(const std::string& text) {
 
 std::string config_hash_of(const std::string& text) {
   const bool differs_by_host = text.find(host_directories_comment) != std::string::npos;
-  return file_hash_of(differs_by_host ? shared_content_of(text) : text);
+  const std::string common = revision::without_founding(text);
+  return file_hash_of(differs_by_host ? shared_content_of(common) : common);
 }
 
 int exit_code_of(const DeploymentReading& reading) {

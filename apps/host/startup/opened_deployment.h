@@ -64,9 +64,9 @@ DeploymentReading read_without_secrets(const std::filesystem::path& file,
 /// What a file with errors makes a command exit with. Precondition: it has some.
 int exit_code_of(const DeploymentReading& reading);
 
-/// It ignores the comment that names the file's base revision.
+/// It ignores `founding`, and the comment that names the file's base revision.
 std::string config_hash_of(const std::string& text);
-/// The same, but it always covers the paths of this host.
+/// The same, but it always covers `founding` and the paths of this host.
 std::string file_hash_of(const std::string& text);
 
 struct OpenedDeployment {

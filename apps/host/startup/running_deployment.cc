@@ -14,6 +14,7 @@
 #include "apps/host/deployment/text_file.h"
 #include "apps/host/keys/secrets.h"
 #include "apps/host/os/log.h"
+#include "apps/host/revision/founding_key.h"
 #include "apps/host/startup/cluster_join.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/local_nodes.h"
@@ -317,6 +318,8 @@ Result<OpenedDeployment> RunningDeployment::open_version(Version& version, bool 
                            has_latest_code ? PrincipalSet{} : nodes_in(*revision, directories_));
   if (!opened) return opened;
   if (revision == nullptr) record_file(version.first, *opened);
+  opened->deployment.founding =
+      std::max(opened->deployment.founding, revision::founding_in(version.file_text));
   version.builds = opened->plugins;
   version.object_builds = builds_of_objects(opened->deployment, *opened->catalogue);
   // Nodes that run the same settings report the same hash, although their files may be outdated.

@@ -7,6 +7,7 @@
 #include "apps/host/keys/secrets.h"
 #include "apps/host/revision/change_view.h"
 #include "apps/host/revision/document.h"
+#include "apps/host/revision/founding_key.h"
 
 namespace parley {
 namespace {
@@ -22,6 +23,11 @@ std::string shown_setting(const SettingValues& values, const std::string& key) {
   if (key == password_setting) return "(a password)";
   const std::string text = values.contains(key) ? values.at(key) : revision::unset_setting;
   return text.size() <= shown_size_max ? text : text.substr(0, shown_size_max) + "...";
+}
+
+std::string lost_disk_warning(const std::string& key) {
+  return "a node that has lost its disk reads " + key +
+         " from its own file, so set it in every host's file";
 }
 
 bool is_taken_by_all(const std::string& key, const SettingValues& base,
@@ -152,8 +158,7 @@ void SettingsPlan::warn_of_scopes(std::vector<std::string>& warnings) const {
     } else if (revision::scope_of_setting(key) == SettingScope::Restart) {
       warnings.push_back(key + " takes effect at each node's restart");
     } else if (key == "deployment.allow_founding") {
-      warnings.push_back("a node that has lost its disk reads " + key +
-                         " from its own file, so set it in every host's file");
+      warnings.push_back(lost_disk_warning(key));
     }
   }
 }
@@ -178,6 +183,10 @@ void SettingsPlan::describe(revision::ChangePlan& plan) const {
   if (!is_new) return;
   const revision::DocumentFiles wanted = revision::files_of(request_.change.content);
   revision::DocumentFiles running = revision::files_of(current_.documents.back().content);
+  // Revision 0 is this host's file, which may be a fetched one.
+  if (current_.number == 0) running.text = revision::original_of_copy(running.text);
+  if (revision::founding_in(wanted.text) > revision::founding_in(running.text))
+    plan.warnings.push_back(lost_disk_warning(revision::founding_key));
   SettingValues before = base_;
   for (const std::string& key : changed_) {
     if (setting_in(before, key) == setting_in(wanted_, key))

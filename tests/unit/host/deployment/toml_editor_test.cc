@@ -38,7 +38,7 @@ TEST(TomlEditorTest, SettingAKeyKeepsEverythingElse) {
 TEST(TomlEditorTest, ErasingAKeyKeepsItsNeighbours) {
   for (const Edit& edit :
        std::vector<Edit>{{"[a]\r\nk = [\r\n1] # k\r\nj = 1\r\n", "[a]\r\nj = 1\r\n"},
-                         {"b = 1\na.k = 1", "b = 1\n"},
+                         {"b = 1\na.k = 1", "b = 1"},
                          {"a = { k = 1, j = 1 }", "a = { j = 1 }"},
                          {"a = { j = 1, k = 1 }", "a = { j = 1 }"},
                          {"a = { k = 1 }", "a = { }"},
