@@ -11,6 +11,7 @@
 #include "apps/host/keys/set_key_epoch.h"
 #include "apps/host/revision/base_comment.h"
 #include "apps/host/revision/document.h"
+#include "apps/host/revision/founding_key.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/local_nodes.h"
 #include "apps/host/startup/pinned_builds.h"
@@ -139,14 +140,14 @@ DeploymentReading read_applied_file(ApplyOptions& options) {
   return reading;
 }
 
-/// Moves the file's base comment into the options.
+/// Moves the file's base comment into the options, and undoes what else fetching it has changed.
 Status take_base(ApplyOptions& options) {
   revision::DocumentFiles files = revision::files_of(options.change.content);
   const auto base = revision::base_of(files.text);
   if (!base) return Error{base.error().code, options.deployment + ": " + base.error().message};
   options.has_base_comment = base->has_value() && !options.cancels;
   if (!options.base) options.base = *base;
-  files.text = revision::without_base(std::move(files.text));
+  files.text = revision::original_of_copy(revision::without_base(std::move(files.text)));
   options.change.content = content_of(files);
   return {};
 }

@@ -84,6 +84,21 @@ Status check_start(const ConfigOptions& options, const OpenedDeployment& opened,
   return check_startup(*applied, startup);
 }
 
+/// It is no diagnostic, because scripts expect none for files that were fine in earlier releases.
+void note_founding_by_majority(const OpenedDeployment& opened) {
+  const Deployment& deployment = opened.deployment;
+  const auto can_be_founded_twice = [&](const ObjectEntry& object) {
+    return object.hosts().size() > 1 &&
+           profile_of(deployment, *opened.catalogue, object).is_durable;
+  };
+  if (!deployment.allow_founding || deployment.founding != Deployment::FoundingRule::Majority ||
+      std::ranges::none_of(deployment.objects, can_be_founded_twice))
+    return;
+  fmt::print(stderr,
+             "note: a majority of nodes that start without their data would found a second, empty "
+             "store; add founding = \"all\" to [deployment], or \"never\" once the cluster runs\n");
+}
+
 /// Does what `parley run` does before it opens stores and sockets. Returns the exit code.
 int check_as_run(const ConfigOptions& options) {
   const auto opening = open_deployment(
@@ -109,6 +124,7 @@ int check_as_run(const ConfigOptions& options) {
   for (const std::string& warning : startup_warnings(opened.deployment, startup.local_nodes)) {
     fmt::print(stderr, "warning: {}\n", warning);
   }
+  note_founding_by_majority(opened);
   if (!nodes) {
     fmt::print(stderr,
                "not checked: the addresses, keys and data directory of each node; "

@@ -10,6 +10,7 @@
 #include "apps/host/os/replace_file.h"
 #include "apps/host/revision/base_comment.h"
 #include "apps/host/revision/document.h"
+#include "apps/host/revision/founding_key.h"
 #include "apps/host/revision/settings.h"
 #include "apps/host/startup/failure.h"
 #include "apps/parley/server/change_client.h"
@@ -74,7 +75,9 @@ int get_revision(const RevisionOptions& options) {
     fmt::print(stderr, "parley: kept the later key epoch {}; revision {} has epoch {}\n", epoch,
                found->number, key_epoch_in(*adapted));
   }
-  const std::string text = revision::with_base(*rotated, current);
+  const Result<std::string> copy = revision::never_founding_copy(*rotated);
+  if (!copy) return fail(copy.error());
+  const std::string text = revision::with_base(*copy, current);
   if (options.output.empty()) {
     fmt::print("{}", text);
     if (!files.sources.empty())
@@ -143,7 +146,8 @@ void add_config_revisions(CLI::App& config, Action& action) {
   CLI::App* verb = add("get", "Print or write the file that the running cluster has", get_revision);
   verb->footer(
       "Example:\n  parley config get configs/kv.toml --output configs/next.toml\n\n"
-      "A comment names the current revision, and `parley apply` refuses the file after another.");
+      "A comment names the current revision, and `parley apply` refuses the file after another.\n"
+      "The file has founding = \"never\", which `parley apply` does not count as a change.");
   verb->add_option("--revision", options->number, "An earlier revision of `parley config history`");
   verb->add_option("-o,--output", options->output, "Write this file, and the sources beside it");
   verb = add("history", "List the latest revisions of the running cluster", list_revisions);

@@ -62,7 +62,7 @@ class GrowCommand {
         plan_.adds_password && !std::filesystem::exists(password, ignored);
     if (Status made = creates_password ? write_new_password(password) : Status{}; !made)
       return fail(made.error());
-    const int status = write_grown();
+    const int status = write_grown(*text);
     if (status == exit_code::ok) return status;
     if (creates_password) std::filesystem::remove(password, ignored);
     return fail(status, file_.string() + " is unchanged");
@@ -107,7 +107,7 @@ class GrowCommand {
     return {};
   }
 
-  int write_grown() {
+  int write_grown(const std::string& original) {
     const auto opening = open(&plan_.toml);
     if (const int* exit = std::get_if<int>(&opening)) return *exit;
     const OpenedDeployment& grown = std::get<OpenedDeployment>(opening);
@@ -117,7 +117,9 @@ class GrowCommand {
       return fail(exit_code::io, "cannot edit " + file_.string() + ": " + written.error().message);
     print_summary(grown.deployment);
     print_steps(grown.deployment);
+    print_founding(grown.deployment);
     print_warnings(grown.deployment);
+    warn_of_added_founding_key(original, plan_.toml);
     return exit_code::ok;
   }
 
@@ -215,6 +217,14 @@ class GrowCommand {
     const auto has_clients = [](const StarterNode& node) { return node.redis_port != 0; };
     fmt::print("  {} PING\n", redis_cli_command(*std::ranges::find_if(plan_.earlier, has_clients),
                                                 folder_ / starter_password_file));
+  }
+
+  /// This machine cannot tell a store that runs elsewhere from one that has never run.
+  static void print_founding(const Deployment& deployment) {
+    if (!deployment.allow_founding || knows_cluster_here(deployment)) return;
+    fmt::print(
+        "\nThe file now has founding = \"never\", so nodes without data wait for the store.\n"
+        "If it has never run, start them once with `parley run --force-founding` instead.\n");
   }
 
   void print_warnings(const Deployment& deployment) {

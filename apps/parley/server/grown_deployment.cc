@@ -9,6 +9,7 @@
 
 #include "apps/host/deployment/address.h"
 #include "apps/host/deployment/toml_editor.h"
+#include "apps/host/revision/founding_key.h"
 #include "apps/service/resp_settings.h"
 #include "apps/text/json_writer.h"
 
@@ -69,6 +70,7 @@ class GrowthPlanner {
                          fmt::format("there, write r{}=HOST", last_number_ + 1));
     }
     Result<std::string> text = editor_.result();
+    if (text) text = revision::never_founding(*text);
     if (!text) return text.error();
     plan_.toml = *std::move(text);
     if (const std::size_t at = plan_.toml.find(starter_tcp_comment);

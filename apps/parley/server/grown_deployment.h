@@ -2,7 +2,7 @@
 //
 // The edit of a deployment file that `parley grow` makes: new nodes that resemble an existing
 // member, and for a store that leaves the loopback interface, addresses on the network, TLS and a
-// password. Nothing here touches a file or looks up a name.
+// password. The grown file never founds a cluster. Nothing here touches a file or looks up a name.
 #pragma once
 
 #include <string>

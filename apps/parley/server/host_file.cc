@@ -1,14 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/parley/server/host_file.h"
 
+#include <fmt/core.h>
+
 #include <climits>
 
+#include "apps/control/start/first_contact.h"
 #include "apps/host/deployment/text_file.h"
 #include "apps/host/deployment/toml_editor.h"
 #include "apps/host/keys/key_bundle.h"
+#include "apps/host/keys/key_epochs.h"
 #include "apps/host/keys/key_file.h"
 #include "apps/host/keys/key_plan.h"
 #include "apps/host/os/replace_file.h"
+#include "apps/host/revision/base_comment.h"
+#include "apps/host/revision/founding_key.h"
+#include "apps/host/startup/revision_reader.h"
 #include "apps/text/json_writer.h"
 
 namespace parley {
@@ -32,6 +39,15 @@ Result<std::string> text_for_host(const Deployment& deployment, const std::files
   // By default the keys are in the data directory, but the bundle keeps them beside the file.
   editor.set({"keys", "directory"}, json_quoted(relative_key_directory(deployment, file)));
   return editor.result();
+}
+
+bool has_several_key_epochs(const Deployment& deployment) {
+  for (const std::string& mechanism : mechanism_names(deployment)) {
+    for (PrincipalId node{0}; node.value < deployment.principals.size(); ++node.value) {
+      if (!epochs_beside(key_folder(deployment, mechanism, node)).empty()) return true;
+    }
+  }
+  return false;
 }
 
 }  // namespace
@@ -59,6 +75,25 @@ std::string relative_key_directory(const Deployment& deployment,
   return std::filesystem::absolute(keys_directory(deployment))
       .lexically_normal()
       .lexically_relative(std::filesystem::absolute(file).lexically_normal().parent_path());
+}
+
+bool knows_cluster_here(const Deployment& deployment) {
+  return std::ranges::any_of(node_directories(deployment, {}), knows_cluster);
+}
+
+std::string sign_of_cluster(const Deployment& deployment, const std::string& text) {
+  if (knows_cluster_here(deployment)) return "this machine has data of the cluster";
+  if (const auto base = revision::base_of(text); base && base->has_value())
+    return "the file names a base revision of the cluster";
+  return has_several_key_epochs(deployment) ? "the cluster's keys have been rotated" : "";
+}
+
+void warn_of_added_founding_key(const std::string& before, const std::string& after) {
+  if (revision::without_founding(before) != before || revision::without_founding(after) == after)
+    return;
+  fmt::print(stderr,
+             "warning: a host that runs an earlier release cannot read the added key `founding`; "
+             "upgrade it before it gets this file\n");
 }
 
 Result<std::filesystem::path> write_host_bundle(const Deployment& deployment,

@@ -79,13 +79,14 @@ void print_next_steps(const InitOptions& options, const StarterDeployment& plan)
   fmt::print("Wrote {}, the keys, and one bundle per node in {}.\n", file,
              (directory / bundle_directory).string());
   if (plan.local) {
+    fmt::print("The store has no password, because it listens only on loopback addresses.\n");
     fmt::print("\nStart all nodes:\n\n  parley run {}\n", shell_word(file));
   } else {
     fmt::print("\nInstall the parley package on each host. Then copy, unpack and start:\n");
     print_start_steps(directory, plan.nodes, starter_file);
   }
   const StarterNode& first = plan.nodes.front();
-  fmt::print("\nThen try the store:\n\n  {} SET greeting hello\n",
+  fmt::print("\nOnce all nodes run, try the store:\n\n  {} SET greeting hello\n",
              redis_cli_command(first, plan.local ? "" : directory / starter_password_file));
   fmt::print("\nThe dashboard will be at http://{}:{}/dashboard\n", first.host, first.metrics_port);
   if (plan.nodes.size() > 1) {

@@ -15,6 +15,7 @@
 #include "apps/host/keys/key_bundle.h"
 #include "apps/host/keys/key_plan.h"
 #include "apps/host/keys/list_keys.h"
+#include "apps/host/revision/founding_key.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/opened_deployment.h"
 #include "apps/parley/server/host_file.h"
@@ -119,16 +120,22 @@ int bundle(const KeysOptions& options) {
       options.out.empty() ? file.parent_path() / "bundles" : std::filesystem::path{options.out};
   const Result<std::string> text = read_text_file(file, limits::toml_size_max);
   if (!text) return fail(exit_code::io, options.file + ": " + text.error().message);
+  const std::string sign = sign_of_cluster(opened->deployment, *text);
+  const Result<std::string> bundled = sign.empty() ? *text : revision::never_founding_copy(*text);
+  if (!bundled) return fail(bundled.error());
   for (std::uint32_t id = 0; id < opened->deployment.principals.size(); ++id) {
     const PrincipalId node{id};
     if (opened->node.value_or(node) != node) continue;
     if (const Status usable = check_bundled_keys(opened->deployment, opened->catalogue, node);
         !usable)
       return fail(usable.error());
-    const auto written = write_host_bundle(opened->deployment, file, *text, node, out);
+    const auto written = write_host_bundle(opened->deployment, file, *bundled, node, out);
     if (!written) return fail(written.error());
     fmt::print("wrote {}\n", written->string());
   }
+  if (*bundled == *text) return exit_code::ok;
+  fmt::print("the bundles have founding = \"never\", because {}\n", sign);
+  warn_of_added_founding_key(*text, *bundled);
   return exit_code::ok;
 }
 
@@ -206,7 +213,9 @@ void add_keys(CLI::App& app, Action& action) {
 
   verb =
       keys->add_subcommand("bundle", "Pack each node's keys and the deployment file into NODE.tar");
-  verb->footer("Example:\n  parley keys bundle cluster/parley.toml");
+  verb->footer(
+      "Example:\n  parley keys bundle cluster/parley.toml\n\n"
+      "If this machine can tell that the cluster exists, the bundles have founding = \"never\".");
   add_options(verb, options);
   verb->add_option("--out", options->out, "Output directory (default: bundles, beside the file)");
   verb->callback([&action, options] { action = [options] { return bundle(*options); }; });

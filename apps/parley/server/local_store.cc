@@ -194,12 +194,15 @@ const char* differing_option(const std::filesystem::path& file, const Deployment
   return wanted.backend.empty() || has_backend ? nullptr : "--backend";
 }
 
+bool has_any_data_here(const Deployment& deployment) {
+  return std::ranges::any_of(deployment.principals, [&](const PrincipalEntry& node) {
+    return has_data_here(deployment, node.name);
+  });
+}
+
 /// The nodes would found an empty store, and its clients would not notice.
 Status check_no_unlisted_data(const std::filesystem::path& file, const Deployment& deployment) {
-  const auto has_data = [&](const PrincipalEntry& node) {
-    return has_data_here(deployment, node.name);
-  };
-  if (std::ranges::any_of(deployment.principals, has_data)) return {};
+  if (has_any_data_here(deployment)) return {};
   std::error_code error;
   std::filesystem::directory_iterator entry{deployment.data_dir, error};
   for (; !error && entry != std::filesystem::end(entry); entry.increment(error)) {
@@ -215,11 +218,18 @@ Status check_no_unlisted_data(const std::filesystem::path& file, const Deploymen
   return {};
 }
 
+/// The nodes would wait for ever, because no other machine can have the data.
+Status check_may_found(const std::filesystem::path& file, const Deployment& deployment) {
+  if (deployment.founding != Deployment::FoundingRule::Never || has_any_data_here(deployment))
+    return {};
+  return Error{ErrorCode::Configuration,
+               fmt::format("{} has founding = \"never\", and no node has data in {}. Put the data "
+                           "back, or set founding = \"all\" to create a new, empty store",
+                           file.string(), deployment.data_dir)};
+}
+
 Status check_local_and_stopped(const Deployment& deployment) {
-  const auto is_here = [&](const PrincipalEntry& node) {
-    return has_data_here(deployment, node.name);
-  };
-  if (!chosen_nodes(deployment, {}) && std::ranges::none_of(deployment.principals, is_here)) {
+  if (!chosen_nodes(deployment, {}) && !has_any_data_here(deployment)) {
     return Error{ErrorCode::Configuration,
                  "expected a deployment on loopback addresses; start each node of this one on its "
                  "host, with `parley run --node NAME`"};
@@ -264,6 +274,7 @@ Status prepare_local_store(const std::filesystem::path& file, const LocalStoreOp
   }
   if (Status alone = check_no_unlisted_data(file, opened->deployment); !alone) return alone;
   if (Status stopped = check_local_and_stopped(opened->deployment); !stopped) return stopped;
+  if (Status founds = check_may_found(file, opened->deployment); !founds) return founds;
   // Keys for other machines must reach them too, which `parley grow` arranges.
   if (!chosen_nodes(opened->deployment, {})) return {};
   const auto keys = generate_keys(opened->deployment, *opened->catalogue, std::nullopt);

@@ -27,6 +27,8 @@ schema = 1
 [deployment]
 name = "{name}"
 data_dir = {data_dir}
+# Nodes without data create a new store only if "all" of them answer, or "never" once it exists.
+founding = "all"
 
 # `address` is where the other nodes reach a node, and `listen` is what the node binds if that
 # differs. `metrics` is the HTTP port for monitoring, and `resp` is the Redis port.
