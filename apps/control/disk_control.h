@@ -3,6 +3,7 @@
 // Runs a node's DiskSupervisor, and says when and why writes are refused for lack of space.
 #pragma once
 
+#include "apps/control/health/node_health.h"
 #include "apps/control/node_environment.h"
 #include "apps/service/disk/disk_supervisor.h"
 
@@ -10,10 +11,8 @@ namespace parley {
 
 class DiskControl {
  public:
-  /// `environment` outlives it. Precondition: the service has started.
-  explicit DiskControl(NodeEnvironment& environment)
-      : environment_(environment),
-        supervisor_(environment.service(), environment.disk(), [this] { log_changes(); }) {}
+  /// The arguments outlive it. Precondition: the service has started.
+  DiskControl(NodeEnvironment& environment, const NodeHealth& health);
 
   DiskSupervisor& supervisor() { return supervisor_; }
   bool is_full() const { return supervisor_.plan().offer.is_full(); }
@@ -25,10 +24,13 @@ class DiskControl {
   std::string writes_refused_because(std::optional<InstanceId> only = std::nullopt) const;
 
  private:
+  void after_round();
   void log_changes();
 
   NodeEnvironment& environment_;
+  std::uint64_t syncs_ = 0;  ///< At the last round.
   std::string logged_;
+  bool has_refused_ = false;  ///< That is what the log last said.
   DiskSupervisor supervisor_;
 };
 

@@ -83,7 +83,7 @@ void NodeControl::follow_kernel() {
 
 Status NodeControl::start() {
   PARLEY_ASSERT(disk_ == nullptr && !stop_began_);
-  disk_ = std::make_unique<DiskControl>(environment_);
+  disk_ = std::make_unique<DiskControl>(environment_, health_);
   disk_->supervisor().start();
   recovery_.start();
   health_.start();

@@ -27,6 +27,9 @@ namespace revision {
 class RevisionLoader;
 }  // namespace revision
 
+/// A value of StorageActivity::awaited.
+inline constexpr std::string_view awaited_disk_space = "disk space";
+
 struct StorageActivity {
   std::uint64_t syncs = 0;         ///< It changes whenever a sync completes.
   std::uint64_t syncs_needed = 0;  ///< With so many, all that has been written so far is durable.

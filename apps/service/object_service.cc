@@ -189,6 +189,7 @@ const char* ObjectService::outage_of(const ServiceRequest& request) const {
   if (!running_) return node_is_stopping;
   // An earlier push of the same branch may have been committed, so a push ends as unknown.
   if (request.port == port_push) return nullptr;
+  if (awaits_space_) return "this node is waiting for disk space";
   if (tables_.instance(request.instance) == nullptr) return "the object has been removed";
   if (driver_.suspension(request.instance) != nullptr)
     return "the object is suspended on this node";
@@ -336,7 +337,7 @@ bool ObjectService::has_space(const SharedPending& pending, Duration now) {
   if (!pending->disk_shares.empty()) return true;
   // A write that is sent just before its deadline would end with an unknown outcome.
   const bool may_wait = pending->deadline - now > pending->request.timeout / 4;
-  SpaceClaim claim = claim_space(*this, pending->request, may_wait);
+  SpaceClaim claim = claim_space(*this, pending->request, now - pending->since, may_wait);
   pending->disk_shares = std::move(claim.shares);
   if (claim.refusal) answer_soon(pending, *claim.refusal);
   if (claim.must_wait) {

@@ -78,6 +78,8 @@ class ObjectService {
   void stop();
   /// While the object is frozen for an upgrade, calls that write are refused at once.
   void set_frozen(InstanceId object, bool is_frozen);
+  /// A node sends nothing while its store waits for disk space, so calls are refused at once.
+  void set_awaiting_space(bool awaits) { awaits_space_ = awaits; }
 
   /// `done` runs later, from a task of the driver. Precondition: the node hosts the instance.
   void submit(ServiceRequest request, Done done);
@@ -182,6 +184,7 @@ class ObjectService {
   std::unique_ptr<ServiceDriver::Timer> held_timer_;
   AdmissionQueues queues_;
   bool running_ = false;
+  bool awaits_space_ = false;
 };
 
 }  // namespace parley

@@ -77,6 +77,7 @@ enum class ServiceMutation : std::uint8_t {
   KillStaysLocal,
   UnblockStaysLocal,
   PauseStaysLocal,
+  AnyReplicaVetoes,
 };
 
 /// Production uses the defaults.

@@ -75,7 +75,9 @@ constexpr ConditionRule rules_by_kind[] = {
     // A node cannot run the latest revision of the deployment.
     {ConditionKind::RevisionRefused, "revision_refused", ConditionEffect::Degraded,
      "Give the node what its log asks for, or cancel the change."},
-    // Writes are refused, because a replica lacks disk space.
+    // A node's disk has no room for more data, so the node counts as failed. Writes that add data
+    // are
+    // refused if too few members have room.
     {ConditionKind::DiskFull, "disk_full", ConditionEffect::Degraded,
      "Enlarge the disk, or delete keys or other programs' files. Keep the store's files."},
     // A comparison has found that the replicas of an object hold different states.

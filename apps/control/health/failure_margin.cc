@@ -20,28 +20,53 @@ std::optional<std::size_t> stated_failures(const Tables& tables, const ObjectEnt
   return tolerance ? std::optional{tolerance->failures} : std::nullopt;
 }
 
-FailureMargin margin_of_members(const Tables& tables, PrincipalId self, const NodeHealth& health,
-                                InstanceId instance) {
+/// An object's members, as one node sees them.
+struct MemberCensus {
+  PrincipalSet members{};
+  PrincipalSet working{};
+  std::size_t expected = 0;   ///< How many members it should have,
+  std::size_t tolerated = 0;  ///< and how many of those may be missing.
+  bool assumes_majorities = false;
+  bool has_quorum = false;
+
+  /// How many more may fail if only `left` work.
+  std::size_t spare(const PrincipalSet& left) const {
+    return tolerated - std::min(tolerated, expected - left.size());
+  }
+};
+
+MemberCensus census_of_members(const Tables& tables, PrincipalId self, const NodeHealth& health,
+                               InstanceId instance) {
   const InstanceHealth* const watched = health.find(instance);
   const ObjectEntry* const object = tables.deployment.object(instance);
   if (watched == nullptr || object == nullptr) return {};
   const Duration now = health.now();
   const InstanceHealth::Verdict verdict = watched->verdict(now);
-  const PrincipalSet& members =
-      verdict.leader ? verdict.leader->members : watched->view().membership->members;
-  if (!verdict.has_quorum || members.empty()) return {};
-  const std::size_t expected = std::max(members.size(), health.wanted_members(instance));
-  const std::optional<std::size_t> stated = stated_failures(tables, *object, expected);
-  FailureMargin margin{.failures = stated.value_or(FaultTolerance::of_majority(expected).failures),
-                       .assumes_majorities = !stated};
-  members.for_each([&](PrincipalId member) {
+  MemberCensus census{.members = verdict.leader ? verdict.leader->members
+                                                : watched->view().membership->members};
+  if (census.members.empty()) return {};
+  census.expected = std::max(census.members.size(), health.wanted_members(instance));
+  const std::optional<std::size_t> stated = stated_failures(tables, *object, census.expected);
+  census.tolerated = stated.value_or(FaultTolerance::of_majority(census.expected).failures);
+  census.assumes_majorities = !stated;
+  census.has_quorum = verdict.has_quorum;
+  census.members.for_each([&](PrincipalId member) {
     const InstanceReport* const report = watched->report_since(member, now - health_window);
     const bool works = member == self ? watched->view().available && !verdict.far_behind
                                       : report != nullptr && report->available;
-    if (works) margin.relies_on.insert(member);
+    if (works) census.working.insert(member);
   });
-  margin.failures -= std::min(margin.failures, expected - margin.relies_on.size());
-  return margin;
+  return census;
+}
+
+FailureMargin margin_of_members(const Tables& tables, PrincipalId self, const NodeHealth& health,
+                                InstanceId instance) {
+  const MemberCensus census = census_of_members(tables, self, health, instance);
+  if (!census.has_quorum) return {};
+  const PrincipalSet with_room = census.working - health.full_replicas(instance);
+  return {.failures = census.spare(with_room),
+          .assumes_majorities = census.assumes_majorities,
+          .relies_on = with_room};
 }
 
 void limit_margin(FailureMargin& margin, const FailureMargin& needed, const std::string& name) {
@@ -76,6 +101,20 @@ std::optional<FailureMargin> failure_margin(const Tables& tables, PrincipalId se
                  "its gateways");
   }
   return margin;
+}
+
+std::vector<SpareMembers> spare_members_of(const Tables& tables, PrincipalId self,
+                                           const NodeHealth& health, const ObjectEntry& object) {
+  std::vector<SpareMembers> needs;
+  const auto add = [&](InstanceId instance) {
+    const MemberCensus census = census_of_members(tables, self, health, instance);
+    const bool is_enough = census.working.size() + census.tolerated >= census.expected;
+    const PrincipalSet& working = is_enough ? census.working : census.members;
+    needs.push_back({working, census.spare(working)});
+  };
+  add(object.instance);
+  if (const Wire* const master = wire_from(port_configuration, object.wires)) add(master->to);
+  return needs;
 }
 
 }  // namespace parley

@@ -3,12 +3,15 @@
 // How many more nodes may fail at once, whichever they are, before an object stops taking writes.
 // A node counts only the members that it reaches itself, because it may have to become the leader.
 // The figure of the cluster is therefore the least among the nodes that have a quorum.
+// A member whose disk is full counts as failed.
 #pragma once
 
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "apps/control/health/node_health.h"
+#include "apps/service/disk/space_gate.h"
 
 namespace parley {
 
@@ -22,5 +25,10 @@ struct FailureMargin {
 /// Nullopt unless the instance is an object, and `self` is one of its members or gateways.
 std::optional<FailureMargin> failure_margin(const Tables& tables, PrincipalId self,
                                             const NodeHealth& health, InstanceId instance);
+
+/// The spare members of an object and of its configuration master, whatever room their disks have.
+/// While too few members answer, it assumes that all work, because any of them may return first.
+std::vector<SpareMembers> spare_members_of(const Tables& tables, PrincipalId self,
+                                           const NodeHealth& health, const ObjectEntry& object);
 
 }  // namespace parley

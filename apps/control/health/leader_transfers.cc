@@ -52,15 +52,34 @@ LeaderSpreader::Placement LeaderTransfers::placement_of(InstanceId object) const
     return placement;
   }
   placement.leader = objects_.self();
-  working_peers(object).for_each([&](PrincipalId peer) {
+  (working_peers(object) - health_.full_replicas(object)).for_each([&](PrincipalId peer) {
     if (awaits_transfer(objects_.driver(), object, {PrincipalSet{peer}}))
       placement.candidates.insert(peer);
   });
   return placement;
 }
 
+/// The others go on writing, so this node may soon be unable to append. That would cost an
+/// election.
+void LeaderTransfers::leave_full_disk() {
+  for (const auto& supervisor : objects_.supervisors()) {
+    const InstanceRoute& route = supervisor->route();
+    const PrincipalSet full = health_.full_replicas(route.id);
+    const InstanceHealth* const health = health_.find(route.id);
+    if (!full.contains(objects_.self()) || health == nullptr ||
+        !health->verdict(environment_.now()).is_leader)
+      continue;
+    if (pursue_transfer(objects_.driver(), route.id, {working_peers(route.id) - full})) {
+      environment_.log(LogLevel::Info,
+                       "object " + route.name +
+                           ": transferring the leadership, because this node's disk is full");
+    }
+  }
+}
+
 void LeaderTransfers::spread() {
   tick_->start_after(spread_interval);
+  leave_full_disk();
   const Tables& tables = objects_.tables();
   if (!tables.deployment.spread_leaders) return;
   std::vector<LeaderSpreader::Placement> placements;

@@ -13,7 +13,8 @@ class LeaderTransfers {
   /// All arguments outlive it.
   LeaderTransfers(NodeEnvironment& environment, const NodeHealth& health);
 
-  /// Until `stop`, moves at most one leadership a second to a member that has fewer.
+  /// Until `stop`, moves at most one leadership a second to a member that has fewer. While this
+  /// node's disk is full, it passes all of them to members that have room.
   void start();
   void stop() { tick_->cancel(); }
   /// Passes on this node's part in every object. A stopping node calls it until it returns true.
@@ -21,6 +22,7 @@ class LeaderTransfers {
 
  private:
   void spread();
+  void leave_full_disk();
   PrincipalSet working_peers(InstanceId object) const;
   LeaderSpreader::Placement placement_of(InstanceId object) const;
 

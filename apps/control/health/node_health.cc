@@ -6,6 +6,7 @@
 
 #include "apps/control/repair/history_monitor.h"
 #include "apps/control/repair/lost_logs.h"
+#include "apps/service/disk/space_gate.h"
 #include "apps/service/object_service.h"
 #include "apps/service/object_status.h"
 #include "apps/text/quantity.h"
@@ -377,6 +378,12 @@ std::size_t NodeHealth::wanted_members(InstanceId instance) const {
     if (watched.has_master) return watched.route->membership->members.size();
   }
   return 0;
+}
+
+PrincipalSet NodeHealth::full_replicas(InstanceId object) const {
+  const ReplicaSupervisor* const supervisor = environment_.service().supervisor_of(object);
+  const SpaceGate* const gate = supervisor == nullptr ? nullptr : supervisor->space();
+  return gate == nullptr ? PrincipalSet{} : gate->full_replicas();
 }
 
 MemberChanger::Progress NodeHealth::progress() const {

@@ -55,6 +55,8 @@ class NodeHealth {
   const InstanceHealth* find(InstanceId instance) const;
   /// Under a configuration master: how many members the object should have. Otherwise 0.
   std::size_t wanted_members(InstanceId instance) const;
+  /// The object's replicas whose disks have no room for more data.
+  PrincipalSet full_replicas(InstanceId object) const;
   /// As LostLogs::participation.
   Participation participation(InstanceId instance) const;
   const PeerProbes& probes() const { return probes_; }

@@ -173,6 +173,7 @@ void add_node_faults(const ClusterStatus& status, Conditions& out) {
   std::vector<std::string> unready;
   std::vector<std::string> damaged;
   std::vector<std::string> outdated;
+  std::vector<std::string> full;
   std::string refusal;  // The longest one names the most nodes.
   for (const NodeStatus& node : status.nodes) {
     if (!node.answers() || !node.report) {
@@ -181,6 +182,7 @@ void add_node_faults(const ClusterStatus& status, Conditions& out) {
     }
     if (node.state == NodeState::Unready) unready.push_back(node.name);
     if (node.report->store_damaged) damaged.push_back(node.name);
+    if (node.report->disk_full) full.push_back(node.name);
     if (node.report->revision_refused) outdated.push_back(node.name);
     if (node.report->writes_refused_because.size() > refusal.size())
       refusal = node.report->writes_refused_because;
@@ -189,8 +191,9 @@ void add_node_faults(const ClusterStatus& status, Conditions& out) {
   add_listed(out, ConditionKind::NodeUnready, "Not ready: ", unready);
   add_listed(out, ConditionKind::StoreDamaged, "A store is damaged on ", damaged);
   add_listed(out, ConditionKind::RevisionRefused, "The revision cannot run on ", outdated);
-  if (!refusal.empty())
-    out.push_back({ConditionKind::DiskFull, "", "Out of space: " + refusal + "."});
+  if (refusal.empty())
+    return add_listed(out, ConditionKind::DiskFull, "The disk is full on ", full);
+  out.push_back({ConditionKind::DiskFull, "", "Out of space: " + refusal + "."});
 }
 
 void add_instance_faults(const ClusterStatus& status, Conditions& out) {

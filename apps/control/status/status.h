@@ -142,6 +142,7 @@ struct NodeReport {
   bool store_damaged = false;  ///< The scrub has found damage that is not repaired yet.
   /// Empty unless the node refuses writes for lack of disk space, on itself or on a replica.
   std::string writes_refused_because{};
+  bool disk_full = false;      ///< Its own disk has no room for more data.
   std::uint64_t revision = 0;  ///< 0: `parley apply` has never run.
   std::string change{};  ///< Such as "is at step 2 of 3: ...". Empty: the revision is applied.
   bool revision_refused = false;  ///< The node cannot run that revision.

@@ -123,6 +123,7 @@ dashboard::NodeReport StatusReporter::report() const {
   if (!made.conditions.empty()) made.unready_because = made.conditions.front().detail;
   if (control_.disk() == nullptr) return made;  // The node has not started.
   made.writes_refused_because = control_.disk()->writes_refused_because();
+  made.disk_full = control_.disk()->is_full();
   if (control_.revisions() != nullptr) control_.revisions()->add_to(made);
   made.mixed_builds = control_.codes().peers().objects_with_other_builds();
   control_.backups().add_to(made);

@@ -74,6 +74,7 @@ export interface NodeReport {
   disk_total_bytes: number;
   store_damaged: boolean;
   writes_refused_because: string;
+  disk_full: boolean;
   revision: number;
   change: string;
   revision_refused: boolean;

@@ -77,8 +77,8 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(InstanceView, name, role, availa
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(
     NodeReport, version, config_hash, uptime_seconds, unready_because, serves_clients, clients,
     memory_resident_bytes, memory_limit_bytes, data_bytes, disk_free_bytes, disk_total_bytes,
-    instances, plugins, load, events, store_damaged, writes_refused_because, revision, change,
-    revision_refused, links, backups, certificate_seconds_left, commands, errors,
+    instances, plugins, load, events, store_damaged, writes_refused_because, disk_full, revision,
+    change, revision_refused, links, backups, certificate_seconds_left, commands, errors,
     refused_for_memory, refuses_clients, unapplied_plugins, mixed_builds, conditions)
 
 void to_json(nlohmann::json& out, const NodeStatus& node) {

@@ -81,8 +81,8 @@ void DiskMonitor::add_metrics(MetricsText& out, DiskControl& control) const {
         control.is_full() ? 1 : 0);
   for (const auto& each : objects_.supervisors()) {
     out.gauge("parley_disk_writes_refused",
-              "1 while this node refuses writes because a replica's disk is full.",
-              {{"object", each->route().name}}, each->space()->full_replicas().empty() ? 0 : 1);
+              "1 while this node refuses writes because too few members have disk space.",
+              {{"object", each->route().name}}, each->space()->refuses_growth() ? 1 : 0);
   }
   for (const auto& each : objects_.supervisors()) {
     out.counter("parley_disk_refusals_total", "Calls that were refused for lack of disk space.",

@@ -55,6 +55,8 @@ class Host {
   bool found_violation() const;
   /// Whether it ended only so that a node can start with an empty store.
   bool wants_restart() const;
+  /// After run: whether a signal has asked the process to end.
+  bool was_signalled() const;
   /// Any thread, also before run.
   void stop();
 

@@ -181,6 +181,8 @@ HttpResponse NodeService::readiness(std::string_view query) const {
   if (!because.empty()) return {.status = 503, .body = because + "\n"};
   const std::string full =
       control_.disk() == nullptr ? "" : control_.disk()->writes_refused_because(only);
+  if (full.empty() && control_.disk() != nullptr && control_.disk()->is_full())
+    return {.body = "ready, but this node's disk is full\n"};
   if (full.empty()) return {.body = "ready\n"};
   // A load balancer must still pass the deletes that end the shortage.
   return {.status = query == "writes" ? 503 : 200,

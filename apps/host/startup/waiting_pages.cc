@@ -11,9 +11,8 @@
 namespace parley {
 
 HttpResponse waiting_page(const std::string& path, const OpenedDeployment& own,
-                          const std::string& node, const std::string& reason) {
-  const dashboard::ConditionView condition =
-      dashboard::view_of_condition({ConditionKind::NoData, "", reason}, node);
+                          const std::string& node, const std::string& reason, ConditionKind kind) {
+  const dashboard::ConditionView condition = dashboard::view_of_condition({kind, "", reason}, node);
   if (path == "/healthz") return {.body = "ok\n"};
   if (path == "/metrics") {
     MetricsText out;

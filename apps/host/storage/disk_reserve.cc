@@ -10,6 +10,7 @@
 #include <set>
 #include <thread>
 
+#include "apps/control/node_environment.h"
 #include "core/base/duration.h"
 
 namespace parley {
@@ -125,7 +126,7 @@ bool DiskReserve::release(std::uint64_t bytes) {
 
 bool DiskReserve::on_shortage(std::uint64_t bytes) {
   if (bytes > 0 && release(bytes)) return true;
-  awaited_ = bytes > 0 ? "disk space" : "a file descriptor";
+  awaited_ = bytes > 0 ? awaited_disk_space.data() : "a file descriptor";
   waited_at_ = SteadyClock::now();
   std::this_thread::sleep_for(20ms);
   return may_wait_;

@@ -27,10 +27,11 @@ std::optional<std::uint64_t> state_bytes_of(const ObjectEngine& engine) {
 
 }  // namespace
 
-DiskSupervisor::DiskSupervisor(ObjectService& service, ManagedDisk& disk,
+DiskSupervisor::DiskSupervisor(ObjectService& service, ManagedDisk& disk, NeedsOf needs_of,
                                ServiceDriver::Task after_round)
     : service_(service),
       disk_(disk),
+      needs_of_(std::move(needs_of)),
       after_round_(std::move(after_round)),
       timer_(service.driver().make_timer([this] { on_timer(); })) {
   follow_instances();
@@ -235,14 +236,17 @@ void DiskSupervisor::publish(Replica& replica, Duration now) {
   const auto* const reporter =
       dynamic_cast<const ReplicaReporter*>(backend_in(service_.driver().machine(route.id)));
   // A host outside the log may not know the current members, but only replicas limit their offers.
+  const PrincipalSet replicas =
+      follows || is_byzantine ? membership->members | membership->learners : route.hosts;
+  const bool is_mutant = service_.mutation() == ServiceMutation::AnyReplicaVetoes;
   replica.gate.update(
       {.now = now,
        .offer = follows && replica.log ? plan_.offer : SpaceOffer{},
        .position = follows && reporter != nullptr ? reporter->replica_status().committed : 0,
-       .replicas =
-           follows || is_byzantine ? membership->members | membership->learners : route.hosts,
-       .faulty = is_byzantine ? faulty_max(membership->members.size()) : 0,
-       .writers = std::min(route.hosts.size() * replicas_.size(), concurrent_writers_max)});
+       .replicas = replicas,
+       .may_lie = is_byzantine,
+       .writers = std::min(route.hosts.size() * replicas_.size(), concurrent_writers_max),
+       .needs = is_mutant ? std::vector{SpareMembers{replicas}} : needs_of_(route.id)});
   replica.supervisor.exchange_reports();
 }
 

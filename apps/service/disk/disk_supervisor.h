@@ -36,8 +36,12 @@ class ManagedDisk {
 
 class DiskSupervisor {
  public:
+  /// As SpaceGate::Round::needs.
+  using NeedsOf = std::function<std::vector<SpareMembers>(InstanceId object)>;
+
   /// It lives as long as the service's driver runs tasks.
-  DiskSupervisor(ObjectService& service, ManagedDisk& disk, ServiceDriver::Task after_round);
+  DiskSupervisor(ObjectService& service, ManagedDisk& disk, NeedsOf needs_of,
+                 ServiceDriver::Task after_round);
 
   /// Precondition: the service has started.
   void start() { on_timer(); }
@@ -86,6 +90,7 @@ class DiskSupervisor {
 
   ObjectService& service_;
   ManagedDisk& disk_;
+  NeedsOf needs_of_;
   ServiceDriver::Task after_round_;
   std::list<Replica> replicas_;
   std::list<Replica> retired_;  ///< Late replies may still use them.

@@ -10,6 +10,8 @@ namespace {
 
 /// About what the log and the store add to a method.
 constexpr std::uint64_t logged_overhead_bytes = 128;
+/// How long a write waits for replicas that it could do without.
+constexpr Duration minority_wait_max = 500ms;
 
 ServiceAnswer no_space_answer(const ServiceRequest& request, std::string_view node) {
   const std::string why = no_space_error(node, request.value.size());
@@ -27,7 +29,8 @@ ServiceAnswer no_space_answer(const ServiceRequest& request, std::string_view no
 
 }  // namespace
 
-SpaceClaim claim_space(ObjectService& service, const ServiceRequest& request, bool may_wait) {
+SpaceClaim claim_space(ObjectService& service, const ServiceRequest& request, Duration age,
+                       bool may_wait) {
   if (request.port != port_call && request.port != port_invoke) return {};
   const Deployment& deployment = service.tables().deployment;
   std::vector<SpaceGate*> gates;
@@ -49,7 +52,9 @@ SpaceClaim claim_space(ObjectService& service, const ServiceRequest& request, bo
     if (kind == WriteKind::Read) return {};
     const std::optional<SpaceGate::Objection> objection = gate->objection(kind, bytes);
     if (!objection) continue;
-    if (!objection->is_final && may_wait) return {.must_wait = true};
+    if (objection->delay == SpaceGate::Delay::Brief && (!may_wait || age >= minority_wait_max))
+      continue;
+    if (objection->delay != SpaceGate::Delay::Refusal && may_wait) return {.must_wait = true};
     gate->on_refused();
     return {.refusal =
                 no_space_answer(request, deployment.principals[objection->replica.value].name)};

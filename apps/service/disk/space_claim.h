@@ -14,7 +14,8 @@ struct SpaceClaim {
   std::vector<std::shared_ptr<void>> shares{};
 };
 
-/// `may_wait`: the request has time to wait for a compaction.
-SpaceClaim claim_space(ObjectService& service, const ServiceRequest& request, bool may_wait);
+/// The request has existed for `age`. `may_wait`: it has time to wait for a compaction.
+SpaceClaim claim_space(ObjectService& service, const ServiceRequest& request, Duration age,
+                       bool may_wait);
 
 }  // namespace parley

@@ -78,15 +78,24 @@ PrincipalSet SpaceGate::full_replicas() const {
   for (const auto& [node, replica] : replicas_) {
     if (limits(node, replica) && replica.report.offer.is_full()) full.insert(node);
   }
-  return full.size() > round_.faulty ? full : PrincipalSet{};
+  return full;
+}
+
+/// One of the replicas, if the object would stop when all of them fail.
+std::optional<PrincipalId> SpaceGate::first_needed(const PrincipalSet& replicas) const {
+  for (const SpareMembers& need : round_.needs) {
+    const PrincipalSet lost = replicas & need.working;
+    if (lost.size() > need.spare) return lost.members().front();
+  }
+  return std::nullopt;
 }
 
 std::optional<SpaceGate::Objection> SpaceGate::objection(WriteKind kind,
                                                          std::uint64_t bytes) const {
   if (kind == WriteKind::Read) return std::nullopt;
-  std::optional<Objection> found;
-  std::size_t objecting = 0;
-  std::size_t refusing = 0;
+  PrincipalSet objecting;
+  PrincipalSet refusing;
+  std::optional<Objection> brief;
   for (const auto& [node, replica] : replicas_) {
     if (!limits(node, replica)) continue;
     const SpaceOffer& offer = replica.report.offer;
@@ -94,11 +103,17 @@ std::optional<SpaceGate::Objection> SpaceGate::objection(WriteKind kind,
     const std::uint64_t unreported = admitted_ - replica.included;
     // A write that is larger than this gate's share goes alone.
     if (unreported + bytes <= offered / (unreported == 0 ? 1 : round_.writers)) continue;
-    if (bytes > offered && !offer.is_freeing && ++refusing > round_.faulty)
-      return Objection{node, true};
-    if (++objecting > round_.faulty) found = Objection{node, false};
+    objecting.insert(node);
+    if (bytes > offered && !offer.is_freeing) {
+      refusing.insert(node);
+    } else if (!offer.is_full() && !round_.may_lie) {
+      // Otherwise a burst would use up the space that the replica needs for its compaction.
+      brief = Objection{node, Delay::Brief};
+    }
   }
-  return found;
+  if (const auto node = first_needed(refusing)) return Objection{*node, Delay::Refusal};
+  if (const auto node = first_needed(objecting)) return Objection{*node, Delay::UntilRoom};
+  return brief;
 }
 
 }  // namespace parley

@@ -2,13 +2,15 @@
 //
 // Admits the writes that enter one object through this node, by the disk space that its replicas
 // have offered. A write counts against each offer until a later report of that replica includes
-// it, so that a burst cannot outrun the reports. Nothing here is replicated. Pure.
+// it, so that a burst cannot outrun the reports. A replica without room counts as failed: it stops
+// a write only if the object cannot do without it. Nothing here is replicated. Pure.
 #pragma once
 
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
+#include <vector>
 
 #include "apps/service/disk/space_policy.h"
 #include "core/base/principal_set.h"
@@ -21,6 +23,12 @@ std::string no_space_error(std::string_view node, std::uint64_t bytes);
 
 enum class WriteKind : std::uint8_t { Read, Cleanup, Growth };
 
+/// The members of an object that work, and how many more of them may fail before it stops.
+struct SpareMembers {
+  PrincipalSet working{};
+  std::size_t spare = 0;
+};
+
 class SpaceGate {
  public:
   static constexpr Duration report_lifetime = 3s;
@@ -30,12 +38,19 @@ class SpaceGate {
     SpaceOffer offer{};          ///< This node's.
     std::uint64_t position = 0;  ///< The entries that this node has applied; 0 if it is unknown.
     PrincipalSet replicas{};     ///< Only their offers count.
-    std::size_t faulty = 0;      ///< This many of them may lie.
+    bool may_lie = false;        ///< The backend is Byzantine.
     std::size_t writers = 1;     ///< How many gates draw on the same offers.
+    /// Of the object, and of each other object that it needs in order to survive a failure.
+    std::vector<SpareMembers> needs{};
+  };
+  enum class Delay : std::uint8_t {
+    Brief,      ///< The write could do without the replica, which may soon have room for it.
+    UntilRoom,  ///< The write needs the replica, which may soon have room for it.
+    Refusal,
   };
   struct Objection {
     PrincipalId replica;
-    bool is_final;  ///< False: the write should wait.
+    Delay delay;
   };
 
   explicit SpaceGate(PrincipalId self) : self_(self) {}
@@ -51,8 +66,10 @@ class SpaceGate {
   bool is_limited() const;
   /// Whether limited offers are changing, so that rounds should be frequent.
   bool is_active() const { return round_.now < active_until_; }
-  /// The replicas because of which all writes that add data are refused.
+  /// The replicas that have no room for any write that adds data.
   PrincipalSet full_replicas() const;
+  /// Whether all such writes are refused, because too few replicas have room.
+  bool refuses_growth() const { return !can_spare(full_replicas()); }
   std::optional<Objection> objection(WriteKind kind, std::uint64_t bytes) const;
   /// Admits a write, which is in flight until the result is destroyed. That may outlive the gate.
   std::shared_ptr<void> claim(std::uint64_t bytes);
@@ -82,6 +99,8 @@ class SpaceGate {
 
   void take(PrincipalId from, const Report& report, Duration now);
   bool limits(PrincipalId node, const Replica& replica) const;
+  bool can_spare(const PrincipalSet& replicas) const { return !first_needed(replicas); }
+  std::optional<PrincipalId> first_needed(const PrincipalSet& replicas) const;
 
   PrincipalId self_;
   Round round_;

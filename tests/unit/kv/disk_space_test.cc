@@ -63,16 +63,18 @@ class SpaceGateTest : public ::testing::Test {
   }
   std::string verdict(std::uint64_t bytes, WriteKind kind = WriteKind::Growth) const {
     const auto objection = gate_.objection(kind, bytes);
-    return !objection ? "admit" : objection->is_final ? "refuse" : "wait";
+    constexpr std::array words{"pause", "wait", "refuse"};
+    return objection ? words.at(static_cast<std::size_t>(objection->delay)) : "admit";
   }
 
   SpaceGate gate_{PrincipalId{0}};
   SpaceGate::Round round_{.replicas = PrincipalSet{PrincipalId{1}} | PrincipalSet{PrincipalId{2}},
-                          .writers = 2};
+                          .writers = 2,
+                          .needs = {{PrincipalSet{PrincipalId{1}} | PrincipalSet{PrincipalId{2}}}}};
   SharedBytes last_report_;
 };
 
-TEST_F(SpaceGateTest, OneFullReplicaStopsGrowthWhileItReports) {
+TEST_F(SpaceGateTest, AFullReplicaThatIsNeededStopsGrowthWhileItReports) {
   hear(3, {0, 0});
   EXPECT_EQ(verdict(1), "admit");
   hear(1, {0, 100, true});
@@ -107,13 +109,44 @@ TEST_F(SpaceGateTest, AWriteCountsUntilTheReplicaHasAppliedIt) {
   EXPECT_EQ(verdict(601), "refuse");
 }
 
-TEST_F(SpaceGateTest, AByzantineReplicaCannotStopWrites) {
-  round_.faulty = 1;
-  hear(1, {0, 0});
-  EXPECT_EQ(verdict(1), "admit");
-  EXPECT_TRUE(gate_.full_replicas().empty());
-  hear(2, {0, 0});
-  EXPECT_EQ(verdict(1), "refuse");
+TEST_F(SpaceGateTest, AReplicaWithoutRoomCountsAsFailed) {
+  const PrincipalId r0{0};
+  const PrincipalId r1{1};
+  const PrincipalId r2{2};
+  const SpareMembers all{{r0, r1, r2}, 1};
+  constexpr SpaceOffer ample{};
+  constexpr SpaceOffer full{0, 100};
+  constexpr SpaceOffer freeing{0, 100, true};
+  const struct {
+    const char* name;
+    std::array<SpaceOffer, 3> offers;
+    std::vector<SpareMembers> needs;
+    const char* expected;
+    bool may_lie = false;
+  } rows[] = {
+      {"a full peer", {ample, full, ample}, {all}, "admit"},
+      {"this node is full", {full, ample, ample}, {all}, "admit"},
+      {"too little room for this write", {ample, SpaceOffer{5}, ample}, {all}, "admit"},
+      {"a peer compacts", {ample, freeing, ample}, {all}, "pause"},
+      {"a Byzantine peer claims to compact", {ample, freeing, ample}, {all}, "admit", true},
+      {"one is full and one compacts", {ample, full, freeing}, {all}, "wait"},
+      {"two are full", {full, ample, full}, {all}, "refuse"},
+      {"one is full and one is down", {ample, full, ample}, {{{r0, r1}}}, "refuse"},
+      {"the full one is down or a learner", {ample, full, ample}, {{{r0, r2}}}, "admit"},
+      {"the master needs the full one", {ample, full, ample}, {all, {{r1}}}, "refuse"},
+      {"the master does not need it", {ample, full, ample}, {all, {{r2}}}, "admit"},
+  };
+  round_.replicas = all.working;
+  for (const auto& row : rows) {
+    round_.offer = row.offers[0];
+    round_.needs = row.needs;
+    round_.may_lie = row.may_lie;
+    hear(1, row.offers[1]);
+    hear(2, row.offers[2]);
+    EXPECT_EQ(verdict(10), row.expected) << row.name;
+    EXPECT_EQ(gate_.refuses_growth(), verdict(10) == "refuse") << row.name;
+    EXPECT_EQ(verdict(10, WriteKind::Cleanup), "admit") << row.name;
+  }
 }
 
 }  // namespace parley::disk_space_test
