@@ -5,31 +5,24 @@
 #pragma once
 
 #include <memory>
-#include <thread>
+#include <mutex>
 
 #include "apps/control/backup/series_writer.h"
+#include "apps/host/os/spooler.h"
 
 namespace parley {
 
 class BackupWriter final : public BackupQueue {
  public:
-  BackupWriter();
-  /// Gives the queue a few seconds. A thread that hangs on its disk is left behind.
-  ~BackupWriter() override;
-  BackupWriter(const BackupWriter&) = delete;
-  BackupWriter& operator=(const BackupWriter&) = delete;
-
   FilePath directory(const std::string& path) override;
   std::shared_ptr<DeploymentArchive> make_archive(const FilePath& node) override;
   void add(const std::shared_ptr<Series>& series, std::optional<BackupChunk> chunk) override;
   SeriesWriter::Progress progress_of(const Series& series) const override;
-  std::size_t queued_bytes() const override;
+  std::size_t queued_bytes() const override { return spooler_.queued_bytes(); }
 
  private:
-  struct Queue;
-
-  std::shared_ptr<Queue> queue_;
-  std::thread thread_;
+  std::shared_ptr<std::mutex> progress_mutex_ = std::make_shared<std::mutex>();
+  Spooler spooler_{"backup"};
 };
 
 }  // namespace parley

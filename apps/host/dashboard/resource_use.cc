@@ -27,16 +27,27 @@ std::uint64_t directory_size(const std::filesystem::path& directory) {
 
 }  // namespace
 
-void read_resource_use(const std::filesystem::path& data_directory, NodeReport& report) {
+void read_memory_use(NodeReport& report) {
   static const MemoryLimits limits = read_memory_limits();
   report.memory_limit_bytes = std::min(limits.physical, limits.cgroup.value_or(limits.physical));
   report.memory_resident_bytes = resident_memory_bytes();
-  report.data_bytes = directory_size(data_directory);
-  std::error_code error;
-  const std::filesystem::space_info space = std::filesystem::space(data_directory, error);
-  if (error) return;
-  report.disk_free_bytes = space.available;
-  report.disk_total_bytes = space.capacity;
+}
+
+void DiskUse::measure(std::filesystem::path data_directory) {
+  if (spooler_.queued_bytes() > 0) return;
+  spooler_.add(0, [figures = figures_, directory = std::move(data_directory)] {
+    figures->data_bytes = directory_size(directory);
+    std::error_code error;
+    const std::filesystem::space_info space = std::filesystem::space(directory, error);
+    figures->free_bytes = error ? 0 : space.available;
+    figures->total_bytes = error ? 0 : space.capacity;
+  });
+}
+
+void DiskUse::add_to(NodeReport& report) const {
+  report.data_bytes = figures_->data_bytes;
+  report.disk_free_bytes = figures_->free_bytes;
+  report.disk_total_bytes = figures_->total_bytes;
 }
 
 }  // namespace parley::dashboard

@@ -97,7 +97,10 @@ struct Host::State {
 
   void on_signal(int number) {
     if (number == SIGHUP) return reload({}, [](const ReloadOutcome&) {});
-    if (signalled) std::_Exit(128 + number);
+    if (signalled) {
+      await_queued_log();
+      std::_Exit(128 + number);
+    }
     signalled = true;
     if (follower && number == SIGTERM && !stopping)
       return follower->terminate([this] { stop_nodes(); });
@@ -133,6 +136,7 @@ struct Host::State {
     for (auto& [id, node] : nodes) node->stop();
   }
 
+  QueuedLog log;  // Outlives all threads of the nodes.
   HostOptions options;
   std::unique_ptr<RefinementGuard> guard;
   EventLoop loop;  // Of the thread that calls run: signals, and what nodes report.
@@ -228,6 +232,10 @@ bool Host::found_violation() const {
 
 bool Host::wants_restart() const {
   return state_->restarts;
+}
+
+bool Host::was_signalled() const {
+  return state_->signalled;
 }
 
 void Host::stop() {

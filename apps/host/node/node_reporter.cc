@@ -6,7 +6,6 @@
 
 #include "apps/control/status/configuration.h"
 #include "apps/control/status/summary.h"
-#include "apps/host/dashboard/resource_use.h"
 #include "apps/host/dashboard/status_json.h"
 #include "apps/host/node/node_follower.h"
 #include "apps/host/node/object_call.h"
@@ -48,6 +47,9 @@ void NodeReporter::sample_load() {
                                      .sync_seconds = driver.commit_seconds});
   if (std::exchange(memory_refusals_, clients.memory_refusals) < clients.memory_refusals)
     report_refusal_until_ = SteadyClock::now() + memory_refusal_reported_for;
+  const Deployment& deployment = parts_.tables.deployment;
+  disk_use_.measure(std::filesystem::path{deployment.data_dir} /
+                    deployment.principals[parts_.self.value].name);
   sample_timer_.start_after(load_sample_interval);
 }
 
@@ -87,7 +89,8 @@ dashboard::NodeReport NodeReporter::report() const {
   made.clients = client_port_ == nullptr ? 0 : client_port_->load().connections;
   made.plugins = dashboard::describe_plugins(*tables.catalogue);
   made.load = load_.series(SteadyClock::now());
-  dashboard::read_resource_use(std::filesystem::path{tables.deployment.data_dir} / self, made);
+  dashboard::read_memory_use(made);
+  disk_use_.add_to(made);
   for (dashboard::InstanceView& view : made.instances) {
     const InstanceId instance = tables.instance(view.name)->id;
     for (const ProtocolMeters::Transition& transition : parts_.driver.meters().transitions()) {

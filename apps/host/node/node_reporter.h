@@ -12,6 +12,7 @@
 #include "apps/control/status/status_reporter.h"
 #include "apps/host/dashboard/load_history.h"
 #include "apps/host/dashboard/report_exchange.h"
+#include "apps/host/dashboard/resource_use.h"
 #include "apps/host/node/node_service.h"
 
 namespace parley {
@@ -56,6 +57,7 @@ class NodeReporter {
   std::uint64_t memory_refusals_ = 0;  ///< At the latest sample.
   Time report_refusal_until_{};
   dashboard::LoadHistory load_;
+  dashboard::DiskUse disk_use_;
   LoopTimer sample_timer_;
   dashboard::ReportExchange exchange_;
   std::vector<HttpListener::Respond> waiting_;

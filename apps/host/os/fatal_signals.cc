@@ -2,6 +2,7 @@
 #include "apps/host/os/fatal_signals.h"
 
 #include <fmt/core.h>
+#include <poll.h>
 #include <unistd.h>
 
 #include <algorithm>
@@ -32,6 +33,7 @@ void on_fatal_signal(int number, siginfo_t* info, void* context) {
   // A signal from another process says nothing about the code that it interrupts.
   const bool is_own = info->si_code > 0 || info->si_pid == ::getpid();
   if (is_own && !fatal_signal_reporter.load()(fatal.name)) return;
+  await_queued_log();
   const struct sigaction& previous = fatal.previous;
   const auto flags = static_cast<unsigned>(previous.sa_flags);
   const bool has_handler = previous.sa_handler != SIG_DFL && previous.sa_handler != SIG_IGN;
@@ -102,6 +104,10 @@ void log_fatal(std::string_view who, std::string_view message) {
                                who, text.data())
                   .out;
   *end++ = '\n';
+  // A blocked log must not keep the process from ending.
+  pollfd room{STDERR_FILENO, POLLOUT, 0};
+  await_queued_log();
+  if (::poll(&room, 1, 1'000) == 0) return;
   [[maybe_unused]] const ssize_t ignored =
       ::write(STDERR_FILENO, line.data(), static_cast<std::size_t>(end - line.data()));
 }

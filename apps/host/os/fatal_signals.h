@@ -18,7 +18,8 @@ void report_fatal_signals(FatalSignalReporter reporter);
 /// Lets the calling thread take SIGABRT, and run the handler after a stack overflow.
 void prepare_thread_for_fatal_signals();
 
-/// Like log_error, but safe in a signal handler. It always writes to standard error.
+/// Like log_error, but safe in a signal handler. It writes to standard error, unless that is
+/// blocked.
 void log_fatal(std::string_view who, std::string_view message);
 
 }  // namespace parley

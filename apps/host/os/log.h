@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // What the host tells the operator, on stderr, a line each. Protocol code never
-// logs: it has notes.
+// logs: it has notes. A caller writes its own line, except while a QueuedLog exists.
 #pragma once
 
 #include <cstdint>
+#include <cstdio>
 #include <functional>
 #include <string>
 #include <string_view>
@@ -23,6 +24,28 @@ bool logs_json();
 using LogHandler =
     std::function<void(std::string_view level, std::string_view who, std::string_view message)>;
 void set_log_handler(LogHandler handler);
+
+/// While any of these exists, no caller depends on the log's progress (log_queue.h). The last one
+/// writes what is left, unless the log is blocked.
+class QueuedLog {
+ public:
+  /// With `takes_stderr`, whatever the process prints to the C stream `stderr` takes the same
+  /// queue, so that it keeps its order and cannot hang. Precondition: no other thread uses `stderr`
+  /// yet.
+  explicit QueuedLog(bool takes_stderr = false);
+  ~QueuedLog();
+  QueuedLog(const QueuedLog&) = delete;
+  QueuedLog& operator=(const QueuedLog&) = delete;
+
+ private:
+  std::FILE* replaced_ = nullptr;
+};
+
+/// The lines that a blocked or failing log has lost since the process started.
+std::uint64_t log_lines_dropped();
+/// For a process that is about to end abruptly. It waits up to a second for the queued lines, and
+/// returns whether none is left. Safe in a signal handler.
+bool await_queued_log();
 
 /// Whether to log the `count`th of a thing that may come in floods: the first, then
 /// each time the count has doubled.

@@ -12,6 +12,8 @@
 #include <limits>
 #include <vector>
 
+#include "apps/host/os/log.h"
+
 namespace parley {
 namespace {
 
@@ -128,6 +130,9 @@ void MetricsText::process() {
   gauge("process_resident_memory_bytes", "Memory in use.", {}, resident_bytes());
   gauge("process_open_fds", "Open file descriptors.", {}, open_descriptors());
   gauge("process_max_fds", "Maximum number of open file descriptors.", {}, descriptors_max());
+  counter("parley_log_dropped_lines_total",
+          "Lines that the process has dropped, because its log was blocked or failed.", {},
+          static_cast<double>(log_lines_dropped()));
 }
 
 std::string MetricsText::text() const {

@@ -62,7 +62,7 @@ std::uint64_t RevisionService::memory_free_bytes() {
   if (const auto now = SteadyClock::now(); now - memory_read_at_ > 5s) {
     memory_read_at_ = now;
     dashboard::NodeReport use;
-    dashboard::read_resource_use({}, use);
+    dashboard::read_memory_use(use);
     memory_free_bytes_ =
         use.memory_limit_bytes - std::min(use.memory_limit_bytes, use.memory_resident_bytes);
   }

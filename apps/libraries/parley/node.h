@@ -64,8 +64,8 @@ class PARLEY_PUBLIC Node {
   using Logger =
       std::function<void(std::string_view level, std::string_view node, std::string_view message)>;
 
-  /// Sends the log of all nodes in the process to `logger` in place of stderr. It runs on the
-  /// nodes' own threads, one line at a time, so it must be quick and must not use a Node.
+  /// Sends the log of all nodes in the process to `logger` in place of stderr. It gets one line at
+  /// a time, on a thread of the library, and must not use a Node. Lines are dropped if it blocks.
   static void set_logger(Logger logger);
 
   /// Reads the file, recovers the data and starts the node. `status` says whether that worked.

@@ -2,16 +2,18 @@
 #include <fmt/core.h>
 
 #include <csignal>
-#include <cstdio>
 #include <cstdlib>
 
 #include "apps/host/code/plugin_observer.h"
 #include "apps/host/os/log.h"
 #include "apps/host/os/processor_time.h"
+#include "apps/host/os/spooler.h"
+#include "apps/host/os/write_all.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/host_setup.h"
 #include "apps/host/startup/local_nodes.h"
 #include "apps/host/startup/running_deployment.h"
+#include "apps/host/startup/space_wait.h"
 #include "apps/parley/verbs/verb.h"
 
 namespace parley::verbs {
@@ -25,23 +27,29 @@ struct RunOptions {
   bool follows = false;
 };
 
-void announce(const PrincipalEntry& principal) {
-  fmt::print("{} is up: link {}{}{}\n", principal.name, principal.address,
-             principal.metrics.empty() ? "" : ", http://" + principal.metrics,
-             principal.resp.empty() ? "" : ", redis://" + principal.resp);
-  std::fflush(stdout);  // Whoever waits for the line reads a pipe.
+/// The caller also handles signals and feeds systemd's watchdog, so it must not hang on a pipe.
+void announce(const PrincipalEntry& principal, Spooler& output) {
+  const std::string line =
+      fmt::format("{} is up: link {}{}{}\n", principal.name, principal.address,
+                  principal.metrics.empty() ? "" : ", http://" + principal.metrics,
+                  principal.resp.empty() ? "" : ", redis://" + principal.resp);
+  output.add(line.size(), [line] { write_all(STDOUT_FILENO, line); });
+  output.await(100ms);  // Whoever gets systemd's notice may look for the line next.
 }
 
 /// Until nodes run there is nothing that has to be stopped in order. The host takes
 /// the signals over.
 void end_on_signals() {
   for (const int signal : {SIGTERM, SIGINT}) {
-    std::signal(signal, [](int) { std::_Exit(exit_code::ok); });
+    std::signal(signal, [](int) {
+      await_queued_log();
+      std::_Exit(exit_code::ok);
+    });
   }
 }
 
 /// The exit code, or nullopt if the nodes are to start again.
-std::optional<int> run_once(const RunOptions& options) {
+std::optional<int> run_once(const RunOptions& options, Spooler& output) {
   end_on_signals();
   defer_reload_signal();
   RunningDeployment file{options.deployment,
@@ -65,24 +73,30 @@ std::optional<int> run_once(const RunOptions& options) {
   setup->forces_founding = options.forces_founding;
   if (options.follows)
     setup->follows_file.emplace(options.directories.begin(), options.directories.end());
-  setup->ready = [&](PrincipalId node) { announce(deployment.principals[node.value]); };
+  setup->ready = [&](PrincipalId node) { announce(deployment.principals[node.value], output); };
   setup->can_restart = true;
   Result<std::unique_ptr<Host>> host = Host::open(std::move(*setup));
-  if (!host) return fail(host.error());
-  if (const Status kept = file.keep_running_document(); !kept) return fail(kept.error());
-  if (const Status done = (*host)->run(); !done) {
+  Status done = host ? file.keep_running_document() : Status{host.error()};
+  if (done) done = (*host)->run();
+  if (done && !(*host)->wants_restart()) return exit_code::ok;
+  if (!done && (!is_lack_of_disk_space(done.error()) || (host && (*host)->was_signalled()))) {
     const int code = fail(done.error());
-    return (*host)->found_violation() ? exit_code::check_failed : code;
+    return host && (*host)->found_violation() ? exit_code::check_failed : code;
   }
-  if (!(*host)->wants_restart()) return exit_code::ok;
   end_on_signals();
   defer_reload_signal();
+  if (done) return std::nullopt;
+  if (host) host->reset();
+  end_on_signals();  // The host has reset the handlers.
+  await_disk_space(opened, *nodes, done.error());
   return std::nullopt;
 }
 
 int run(const RunOptions& options) {
+  const QueuedLog log{true};
+  Spooler output{"stdout"};
   while (true) {
-    if (const std::optional<int> code = run_once(options)) return *code;
+    if (const std::optional<int> code = run_once(options, output)) return *code;
   }
 }
 
