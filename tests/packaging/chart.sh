@@ -59,6 +59,22 @@ check_schema() {
       "$chart/values.schema.json")
 }
 
+# rendered_file NAME OPTION...: prints the ConfigMap's entry NAME.toml.
+rendered_file() {
+  helm template big "$chart" "${@:2}" --show-only templates/configmap.yaml |
+    kubectl annotate --local -f - a=b -o "jsonpath={.data.$1\\.toml}"
+}
+
+# The pods of earlier charts must get the same file without the key that they do not know.
+check_founding() {
+  prints 'founding = "all"' rendered_file deployment
+  prints 'founding = "all"' rendered_file deployment --set founding=null
+  prints 'founding = "never"' rendered_file deployment --set founding=never
+  prints 'allow_founding = false' rendered_file parley --set allowFounding=false
+  diff <(rendered_file deployment | grep -v '^founding') <(rendered_file parley)
+  refuses founding helm template parley "$chart" --set founding=some
+}
+
 check_offline() {
   helm lint --strict "$chart"
   helm lint --strict "$chart" "${every_value[@]}"
@@ -68,8 +84,8 @@ check_offline() {
   refuses data_dir helm template parley "$chart" --set config.deployment.data_dir=/data
   refuses 'valid TOML' helm template parley "$chart" --set 'extraConfig=[log]'
   check_schema
-  helm template big "$chart" "${every_value[@]}" --show-only templates/configmap.yaml |
-    kubectl annotate --local -f - a=b -o 'jsonpath={.data.parley\.toml}' >big.toml
+  check_founding
+  rendered_file deployment "${every_value[@]}" >big.toml
   (umask 077 && echo secret >redis.password)
   sed -i "s,/run/parley,$work," big.toml
   prints big-4 parley config show big.toml

@@ -85,8 +85,9 @@ render_chart() {
 # write_config_map CHART_FILE NAME FOLDER
 write_config_map() {
   local key
-  jq --arg name "$2" '.[] | select(.kind == "ConfigMap" and .metadata.name == $name).data' "$1" \
-    >files.json
+  jq --arg name "$2" '(.[] | select(.kind == "ConfigMap" and .metadata.name == $name).data) as $data
+    | first(.. | objects | .configMap | select(.name == $name)).items
+    | if . then map({(.path): $data[.key]}) | add else $data end' "$1" >files.json
   for key in $(jq -r 'keys[]' files.json); do
     jq -j --arg key "$key" '.[$key]' files.json >"$3/$key"
   done

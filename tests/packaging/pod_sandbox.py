@@ -88,6 +88,9 @@ class Sandbox:
                 source = sources.get((kind, volume[kind][key]))
                 if source is None:
                     return False
+                if items := volume[kind].get("items"):
+                    files = {each["path"]: source["data"][each["key"]] for each in items}
+                    source = {**source, "data": files}
                 mode = volume[kind]["defaultMode"]
                 project(self.volume(volume["name"]), source, mode, self.group)
         return True

@@ -12,8 +12,9 @@ imagePullSecrets: []
 replicas: 3
 # The storage plugin: journal or rocksdb.
 store: journal
-# Set it to false once the store is in service, so that pods with empty volumes never found a new one.
-allowFounding: true
+# With "all", pods with empty volumes create a new store only if every pod answers and is empty.
+# With "never", they do not even then. You can set that once the store is in service.
+founding: all
 
 keys:
   # The Secret with one bundle per pod, as `parley init` writes them. The default is RELEASE-keys.

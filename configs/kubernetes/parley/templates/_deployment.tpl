@@ -5,6 +5,7 @@
 deployment:
   name: {{ quote .Release.Name }}
   data_dir: /var/lib/parley
+  founding: {{ .Values.founding | default "all" }}
   {{- if eq (toString .Values.allowFounding) "false" }}
   allow_founding: false
   {{- end }}

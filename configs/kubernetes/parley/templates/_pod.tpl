@@ -58,9 +58,20 @@ volumeMounts:
 {{- end }}
 {{- end }}
 
-{{- define "parley.volumes" -}}
+{{/* The ConfigMap's own entry parley.toml is for the pods of earlier charts. */}}
+{{- define "parley.configVolume" -}}
 - name: config
-  configMap: { name: {{ .Release.Name }} }
+  configMap:
+    name: {{ .Release.Name }}
+    items:
+      - { key: deployment.toml, path: parley.toml }
+      - { key: pods, path: pods }
+      - { key: keys.sh, path: keys.sh }
+      - { key: test.sh, path: test.sh }
+{{- end }}
+
+{{- define "parley.volumes" -}}
+{{ include "parley.configVolume" . }}
 - name: bundles
   secret: { secretName: {{ include "parley.secret" . | quote }}, defaultMode: 288 } # 0440
 - name: keys

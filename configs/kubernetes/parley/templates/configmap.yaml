@@ -28,7 +28,9 @@ metadata:
   namespace: {{ .Release.Namespace | quote }}
   labels: {{- include "parley.labels" . | nindent 4 }}
 data:
-  parley.toml: | {{- $file | nindent 4 }}
+  deployment.toml: | {{- $file | nindent 4 }}
+  {{- /* Pods of earlier charts follow this entry until they are replaced, and know no `founding`. */}}
+  parley.toml: | {{- regexReplaceAll "(?m)^founding = .*\n" $file "" | nindent 4 }}
   pods: |
     {{- range until (int .Values.replicas) }}
     {{ $.Release.Name }}-{{ . }}.{{ include "parley.domain" $ }}

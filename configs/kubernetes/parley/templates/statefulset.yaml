@@ -9,7 +9,7 @@ metadata:
 spec:
   serviceName: {{ .Release.Name }}-peers
   replicas: {{ .Values.replicas }}
-  # The first pod cannot become ready alone. Updates still replace one pod at a time.
+  # A new store needs all pods before any is ready. Updates still replace one pod at a time.
   podManagementPolicy: Parallel
   minReadySeconds: 5
   selector:

@@ -19,5 +19,4 @@ spec:
       terminationMessagePolicy: FallbackToLogsOnError
       volumeMounts: [{ name: config, mountPath: /etc/parley, readOnly: true }]
   volumes:
-    - name: config
-      configMap: { name: {{ .Release.Name }} }
+    {{- include "parley.configVolume" . | nindent 4 }}
