@@ -12,6 +12,7 @@ import signal
 import socket
 import subprocess
 import sys
+import tarfile
 import unittest
 from pathlib import Path
 from urllib.request import urlopen
@@ -20,6 +21,10 @@ from servers import HOST, Servers, ask, wait_until
 
 ROOT = Path(__file__).resolve().parents[2]
 PARLEY = str(Path(sys.argv.pop(1)).resolve() / "bin/parley")
+
+
+def founding_in(text: str) -> list[str]:
+    return re.findall(r'(?m)^founding = "(.*)"', text)
 
 
 class FirstStepsTest(unittest.TestCase):
@@ -62,6 +67,12 @@ class FirstStepsTest(unittest.TestCase):
     def stop(self) -> None:
         self.store.send_signal(signal.SIGINT)
         self.assertEqual(self.store.wait(), 0)
+
+    def bundled_founding(self, node: str) -> list[str]:
+        with tarfile.open(self.folder / f"bundles/{node}.tar") as bundle:
+            file = bundle.extractfile("parley.toml")
+            assert file is not None
+            return founding_in(file.read().decode())
 
     def test_a_store_grows_survives_a_node_and_keeps_its_data(self) -> None:
         self.assertEqual(ask(self.start(), "SET greeting hello"), "OK")
@@ -138,6 +149,62 @@ class FirstStepsTest(unittest.TestCase):
         fetched = self.parley("config", "get", "stale.toml", "--revision", "0")
         self.assertIn("\nepoch = 2\n", fetched)
         self.assertIn("kept the later key epoch 2", fetched)
+
+    def test_only_the_files_of_a_new_cluster_found_it(self) -> None:
+        self.assertIn("no password", self.parley("init", ".", "--hosts", f"{HOST},{HOST},{HOST}"))
+        self.assertEqual(self.bundled_founding("r1"), ["all"])
+        text = self.file.read_text()
+        for edited, expected in ((text, "all"), ("# parley: base revision 1\n" + text, "never")):
+            self.file.write_text(edited)
+            self.parley("keys", "bundle")
+            self.assertEqual(self.bundled_founding("r1"), [expected])
+        self.file.write_text(text)
+        self.parley("keys", "rotate", "--step", "generate")
+        self.assertIn("being rotated", self.parley("keys", "bundle"))
+        self.assertEqual(self.bundled_founding("r1"), ["never"])
+        self.file.write_text(text.replace('founding = "all"\n', ""))
+        grown = self.parley("grow", "--hosts", f"r4={HOST}")
+        self.assertRegex(grown, "(?s)--force-founding.*earlier release")
+        self.assertEqual(founding_in(self.file.read_text()), ["never"])
+        for node in ("r1", "r4"):
+            self.assertEqual(self.bundled_founding(node), ["never"])
+        self.assertIn('set founding = "all"', self.parley("start", status=78))
+
+    def test_files_may_differ_in_founding(self) -> None:
+        self.start("--nodes", "3")
+        first = self.file.read_text()
+        self.assertEqual(founding_in(first), ["all"])
+        self.parley("apply")
+        self.assertIn("has data of the cluster", self.parley("keys", "bundle"))
+        self.assertEqual(self.bundled_founding("r2"), ["never"])
+        self.parley("config", "get", "--output", "parley.toml")
+        self.assertEqual(founding_in(self.file.read_text()), ["never"])
+        self.assertIn("founding takes effect", self.parley("reload", "--node", "r2"))
+        self.assertEqual(self.parley("apply"), "Nothing to do: the cluster runs this file.\n")
+        self.assertNotIn("files_differ", self.parley("status", "--json"))
+        self.file.write_text(first.replace('founding = "all"', 'founding = "never"'))
+        self.assertRegex(self.parley("apply"), '"all" -> "never"\n.*lost its disk')
+        # Every node has the applied value, so the first file does not make any less strict.
+        self.file.write_text(first)
+        self.assertEqual(self.parley("reload").count("no setting changed"), 3)
+        self.assertIn('"never" -> "all"', self.parley("apply"))
+
+    def test_a_check_notes_a_file_that_founds_by_majority(self) -> None:
+        text = (ROOT / "configs/kv.toml").read_text()
+        for line, other, has_note in (
+            ('founding = "all"', "", False),
+            ('founding = "never"', "", False),
+            ("allow_founding = false", "", False),
+            ('founding = "majority"', "", True),
+            ("", "", True),
+            ("", 'members = "r1"', False),
+        ):
+            edited = text.replace('founding = "all"', line)
+            self.file.write_text(edited.replace('members = "replicas"', other) if other else edited)
+            self.assertEqual("second, empty store" in self.parley("config", "check"), has_note)
+            self.assertEqual(json.loads(self.parley("config", "check", "--json")), [])
+        self.file.write_text(text.replace('"all"', '"some"'))
+        self.assertIn("D0015", self.parley("config", "check", status=78))
 
     def test_a_refused_growth_leaves_the_file(self) -> None:
         self.parley("init", ".", "--hosts", "192.0.2.1,192.0.2.2,192.0.2.3")

@@ -61,6 +61,7 @@ sed -i 's/^replicas = .*/& # my comment/' parley.toml
 
 if "$parley" grow --hosts 192.0.2.2,192.0.2.3; then exit 1; fi # This machine is missing.
 "$parley" grow --hosts 192.0.2.1,192.0.2.2,192.0.2.3 --data-dir data
+grep -x 'founding = "never"' parley.toml
 grep -x 'replicas = \["r1", "r2", "r3"\] # my comment' parley.toml
 for n in 2 3; do
   mkdir "../r$n" && tar -C "../r$n" --no-same-owner -xf "bundles/r$n.tar"

@@ -41,10 +41,11 @@ Result<std::string> text_for_host(const Deployment& deployment, const std::files
   return editor.result();
 }
 
-bool has_several_key_epochs(const Deployment& deployment) {
+bool has_next_key_epoch(const Deployment& deployment) {
   for (const std::string& mechanism : mechanism_names(deployment)) {
     for (PrincipalId node{0}; node.value < deployment.principals.size(); ++node.value) {
-      if (!epochs_beside(key_folder(deployment, mechanism, node)).empty()) return true;
+      const auto epochs = epochs_beside(key_folder(deployment, mechanism, node));
+      if (!epochs.empty() && epochs.back() > deployment.key_epoch) return true;
     }
   }
   return false;
@@ -85,7 +86,7 @@ std::string sign_of_cluster(const Deployment& deployment, const std::string& tex
   if (knows_cluster_here(deployment)) return "this machine has data of the cluster";
   if (const auto base = revision::base_of(text); base && base->has_value())
     return "the file names a base revision of the cluster";
-  return has_several_key_epochs(deployment) ? "the cluster's keys have been rotated" : "";
+  return has_next_key_epoch(deployment) ? "the cluster's keys are being rotated" : "";
 }
 
 void warn_of_added_founding_key(const std::string& before, const std::string& after) {

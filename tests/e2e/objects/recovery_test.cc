@@ -201,6 +201,7 @@ TEST(UnmountedVolumeTest, AMajorityOfDirectoriesIsAcceptedBackAfterEmptyStarts) 
 
 TEST(UnmountedVolumeTest, AMajorityOfAFileThatOmitsANodeWithKeysFoundsNoStore) {
   Cluster cluster{"journal"};
+  cluster.edit({{"founding = .*", "founding = \"majority\""}});
   for (const char* node : {"r2", "r3"}) {
     const fs::path keys = cluster.data_of(node).parent_path() / "keys" / node;
     ASSERT_TRUE(std::ofstream{keys / "pair_r4.secret"} << "of a node that was added later");
@@ -357,6 +358,7 @@ TEST(ConflictTest, AReturningNodeKeepsItsEntriesAndRaisesTheAlert) {
 
 TEST(ConflictTest, TheSurvivorOfAReplacedMajorityKeepsItsDataAndSaysWhatToDo) {
   Cluster cluster{"journal"};
+  cluster.edit({{"founding = .*", "founding = \"majority\""}});
   cluster.start_all();
   cluster.ask("r1", {"SET", "key", "acknowledged"});
   cluster.ask("r1", {"GET", "key"});

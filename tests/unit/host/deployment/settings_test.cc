@@ -5,6 +5,7 @@
 
 #include "apps/host/revision/base_comment.h"
 #include "apps/host/revision/document.h"
+#include "apps/host/revision/founding_key.h"
 #include "apps/host/revision/settings.h"
 #include "core/base/prng.h"
 
@@ -93,6 +94,43 @@ TEST(BaseCommentTest, IsReadAndReplacedAsFilesAreSaved) {
   EXPECT_EQ(*base_of("a = 1\n# parley: base revision  7 "), 7U);
   for (const char* rest : {"", " x", " 7 or 8", " -1", " 99999999999999999999"})
     EXPECT_FALSE(base_of(std::string{"# parley: base revision"} + rest).ok()) << rest;
+}
+
+TEST(FoundingKeyTest, ACopyNeverFoundsAndDiffersInNothingElse) {
+  for (const std::string text : {
+           "[deployment]\nname = 'a'\n[resp]\nobject = 'b'\n",
+           "[deployment]\r\nname = 'a'\r\n",
+           "[deployment]\r\nname = 'a'",
+           "[deployment]\nfounding = 'all' # mine\nname = 'a'\n",
+           "[deployment]\nfounding = \"majority\"\nallow_founding = false\n",
+           "[deployment]\nallow_founding = true\n",
+           "deployment.name = 'a'\nschema = 1\n",
+           "\xEF\xBB\xBF"
+           "deployment = { name = 'a' }\n",
+           "deployment = { founding = 'all', name = 'a' }",
+       }) {
+    SCOPED_TRACE(text);
+    const std::string copy = *never_founding_copy(text);
+    EXPECT_EQ(founding_in(copy), Deployment::FoundingRule::Never);
+    EXPECT_EQ(original_of_copy(copy), text);
+    EXPECT_EQ(*never_founding_copy(copy), copy);
+    EXPECT_EQ(without_founding(copy), without_founding(text));
+    const std::string grown = *never_founding(copy);
+    EXPECT_EQ(founding_in(original_of_copy(grown)), Deployment::FoundingRule::Never);
+    EXPECT_EQ(without_founding(grown), without_founding(text));
+    EXPECT_EQ(settings_of(tree_of_file(grown)), settings_of(tree_of_file(text)));
+  }
+}
+
+TEST(FoundingKeyTest, WhatTheOperatorHasWrittenStays) {
+  for (const std::string text :
+       {"[deployment]\nfounding = 'never'\n", "[deployment]\nallow_founding = false\n"}) {
+    EXPECT_EQ(*never_founding_copy(text), text);
+    EXPECT_EQ(original_of_copy(text), text);
+  }
+  std::string edited = *never_founding_copy("[deployment]\nfounding = 'majority'\n");
+  edited.replace(edited.rfind("never"), 5, "all");
+  EXPECT_EQ(original_of_copy(edited), "[deployment]\nfounding = \"all\"\n");
 }
 
 }  // namespace
