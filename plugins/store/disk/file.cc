@@ -192,6 +192,17 @@ void add_finding(StoreReport& report, StoreReport::Condition condition, std::str
   if (condition <= report.condition) return;
   report.condition = condition;
   report.detail = std::move(detail);
+  report.torn_file.clear();
+  report.torn_offset = 0;
+}
+
+void add_torn_tail(StoreReport& report, const fs::path& file, std::uint64_t offset) {
+  if (report.condition == StoreReport::Condition::Damaged) return;
+  report.condition = StoreReport::Condition::TornTail;
+  report.detail =
+      file.string() + ": the last append is incomplete, at byte " + std::to_string(offset);
+  report.torn_file = file;
+  report.torn_offset = offset;
 }
 
 void exit_on_failed_read(const Error& error) {

@@ -77,6 +77,8 @@ std::string describe_if_missing(const std::filesystem::path& path, std::uint64_t
 StoreReport intact_report(std::span<const std::filesystem::path> files);
 /// Records a finding, unless the report already has one that is at least as bad.
 void add_finding(StoreReport& report, StoreReport::Condition condition, std::string detail);
+/// Records that opening the store drops `file` from `offset` on, unless the store is damaged.
+void add_torn_tail(StoreReport& report, const std::filesystem::path& file, std::uint64_t offset);
 
 /// Ends the process with status 74. A RecordStream has no other way to report a failed read, and
 /// must not end early, because its reader would take the rest of the log for absent.

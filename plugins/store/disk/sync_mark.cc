@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "plugins/store/disk/sync_mark.h"
 
+#include <algorithm>
 #include <array>
+#include <chrono>
 
 #include "core/base/codec.h"
 #include "plugins/store/disk/checksum.h"
@@ -11,6 +13,11 @@ namespace {
 
 constexpr std::size_t slot_size = 512;
 constexpr std::size_t slot_content_size = slot_size - 8;
+/// The mark is synced after a whole period without a write, or after this many periods. A busy
+/// store needs that less, because each of its appends names the last sync before it.
+constexpr std::chrono::milliseconds quiet_period{50};
+constexpr int busy_periods_max = 20;
+constexpr std::uint64_t unknown_boot = 1;
 
 constexpr std::array mark_fields{
     &SyncMark::synced,    &SyncMark::synced_before, &SyncMark::oldest_file, &SyncMark::newest_file,
@@ -25,13 +32,24 @@ struct Slot {
 struct Slots {
   std::optional<Slot> latest{};
   int valid = 0;
+  ByteView invalid{};
 };
+
+/// Whether an invalid slot may consist of the bytes of two valid ones, which agree in their format
+/// and their zeros.
+bool may_be_torn_slot(ByteView slot, std::uint64_t format) {
+  const ByteView zeros = slot.first(slot_content_size).subspan(8 * (2 + mark_fields.size()));
+  return Reader{slot}.u64() == format && std::ranges::count(zeros, 0) == std::ssize(zeros);
+}
 
 Slots decode_slots(ByteView content) {
   Slots slots;
   if (content.size() != 2 * slot_size) return slots;
   for (const ByteView bytes : {content.first(slot_size), content.last(slot_size)}) {
-    if (Reader{bytes.last(8)}.u64() != checksum(bytes.first(slot_content_size), 0)) continue;
+    if (Reader{bytes.last(8)}.u64() != checksum(bytes.first(slot_content_size), 0)) {
+      slots.invalid = bytes;
+      continue;
+    }
     Reader in{bytes};
     Slot slot;
     slot.format = in.u64();
@@ -59,11 +77,11 @@ Result<std::optional<Bytes>> read_if_present(const std::filesystem::path& path) 
 std::uint64_t current_boot() {
   std::array<std::uint8_t, 36> id{};
   const Result<File> file = File::open("/proc/sys/kernel/random/boot_id", File::Mode::Read);
-  return file && file->read_at(0, id) ? checksum(id, 0) | 1 : 1;
+  return file && file->read_at(0, id) ? checksum(id, 0) | 1 : unknown_boot;
 }
 
 bool SyncMark::may_be_stale() const {
-  return boot != 0 && boot != current_boot();
+  return boot == unknown_boot || (boot != 0 && boot != current_boot());
 }
 
 Result<std::optional<SyncMark>> read_sync_mark(const std::filesystem::path& directory,
@@ -84,11 +102,25 @@ Result<std::optional<SyncMark>> read_sync_mark(const std::filesystem::path& dire
                                                std::to_string(slots.latest->format) +
                                                "; use the Parley version that wrote it"};
   }
+  SyncMark mark = slots.latest->mark;
   if (slots.valid == 1) {
+    // Both slots are rewritten before the first append, so the mark of a clean close is final.
+    mark.has_lost_successor =
+        mark.boot != 0 && !(mark.may_be_stale() && may_be_torn_slot(slots.invalid, format));
     add_finding(report, StoreReport::Condition::TornTail,
                 path + ": one of the two records of the last sync is torn or damaged");
   }
-  return std::optional{slots.latest->mark};
+  return std::optional{mark};
+}
+
+SyncMarkFile::~SyncMarkFile() {
+  if (!syncer_.joinable()) return;
+  {
+    const Lock lock{mutex_};
+    is_closing_ = true;
+  }
+  wake_.notify_one();
+  syncer_.join();
 }
 
 Status SyncMarkFile::open(const std::filesystem::path& directory, std::uint64_t format,
@@ -103,16 +135,27 @@ Status SyncMarkFile::open(const std::filesystem::path& directory, std::uint64_t 
   if (!file) return file.error();
   file_ = std::move(*file);
   format_ = format;
-  serial_ = latest ? latest->serial : 0;
+  serial_ = durable_serial_ = latest ? latest->serial : 0;
+  // A killed process may have left its latest slot in the page cache.
+  if (Status synced = latest ? file_.sync() : Status{}; !synced) return synced;
   if (Status written = write_durably(mark); !written) return written;
   return latest ? sync_directory(directory) : file_.publish_as(path);
 }
 
 Status SyncMarkFile::write(const SyncMark& mark) {
+  const Lock lock{mutex_};
+  if (!background_status_) return background_status_;
+  if (!syncer_.joinable()) syncer_ = std::thread{[this] { sync_in_background(); }};
+  if (serial_ == durable_serial_) wake_.notify_one();
+  return write_slot(mark);
+}
+
+Status SyncMarkFile::write_slot(const SyncMark& mark) {
+  serial_ += serial_ == durable_serial_ ? 1U : 2U;
   slot_.clear();
   Writer out{slot_};
   out.u64(format_);
-  out.u64(++serial_);
+  out.u64(serial_);
   for (const auto field : mark_fields) out.u64(mark.*field);
   slot_.resize(slot_content_size);
   out.u64(checksum(slot_, 0));
@@ -127,11 +170,35 @@ std::string SyncMarkFile::find_damage() {
 }
 
 Status SyncMarkFile::write_durably(const SyncMark& mark) {
+  Lock lock{mutex_};
   for (int slot = 0; slot < 2; ++slot) {
-    if (Status written = write(mark); !written) return written;
-    if (Status synced = file_.sync(); !synced) return synced;
+    if (Status written = write_slot(mark); !written) return written;
+    if (Status synced = sync_slot(lock); !synced) return synced;
   }
-  return {};
+  // Linux reports a failed write to only one of two concurrent syncs.
+  return background_status_;
+}
+
+Status SyncMarkFile::sync_slot(Lock& lock) {
+  const std::uint64_t serial = serial_;
+  lock.unlock();
+  Status synced = file_.sync();
+  lock.lock();
+  if (synced) durable_serial_ = std::max(durable_serial_, serial);
+  return synced;
+}
+
+void SyncMarkFile::sync_in_background() {
+  Lock lock{mutex_};
+  while (background_status_) {
+    wake_.wait(lock, [this] { return is_closing_ || serial_ != durable_serial_; });
+    for (int period = 0; period < busy_periods_max; ++period) {
+      const std::uint64_t before = serial_;
+      if (wake_.wait_for(lock, quiet_period, [this] { return is_closing_; })) return;
+      if (serial_ == before) break;
+    }
+    if (serial_ != durable_serial_) background_status_ = sync_slot(lock);
+  }
 }
 
 }  // namespace parley::disk

@@ -7,7 +7,10 @@
 //   slot = format:u64 serial:u64 SyncMark's fields:u64... zeros checksum:u64     (512 bytes)
 #pragma once
 
+#include <condition_variable>
+#include <mutex>
 #include <optional>
+#include <thread>
 
 #include "plugins/store/disk/file.h"
 
@@ -25,10 +28,15 @@ struct SyncMark {
   std::uint64_t file_identity = 0;
   /// current_boot() while the store is open; 0 after a clean close.
   std::uint64_t boot = 0;
+  /// Not stored. The other slot is damaged in a way that no crash explains, and it may have
+  /// recorded later syncs. No bad tail then counts as torn.
+  bool has_lost_successor = false;
 
   /// Whether the machine has restarted since the store was open, so that later syncs may be
   /// missing from the mark.
   bool may_be_stale() const;
+  /// Whether nothing after `synced` can have been acknowledged.
+  bool is_exact() const { return !may_be_stale() && !has_lost_successor; }
 };
 
 /// Identifies this start of the operating system. Never 0.
@@ -39,12 +47,20 @@ std::uint64_t current_boot();
 Result<std::optional<SyncMark>> read_sync_mark(const std::filesystem::path& directory,
                                                std::uint64_t format, StoreReport& report);
 
+/// One thread at a time may use it. Writes go to one slot until that slot is synced, so that the
+/// other one is durable and unchanged whenever the power fails.
 class SyncMarkFile {
  public:
+  SyncMarkFile() = default;
+  ~SyncMarkFile();
+  SyncMarkFile(const SyncMarkFile&) = delete;
+  SyncMarkFile& operator=(const SyncMarkFile&) = delete;
+
   /// Writes `mark` durably. Creates the file, or replaces one that has no valid slot.
   Status open(const std::filesystem::path& directory, std::uint64_t format, const SyncMark& mark);
   bool is_open() const { return file_.is_open(); }
-  /// Writes the mark so that it survives the end of the process, but not a power failure.
+  /// Writes the mark so that it survives the end of the process. Another thread syncs it once the
+  /// writes pause, and once a second otherwise. If that sync fails, the next write fails.
   Status write(const SyncMark& mark);
   /// Writes and syncs one slot after the other.
   Status write_durably(const SyncMark& mark);
@@ -52,10 +68,22 @@ class SyncMarkFile {
   std::string find_damage();
 
  private:
+  using Lock = std::unique_lock<std::mutex>;
+  Status write_slot(const SyncMark& mark);
+  /// Releases the lock while it waits for the disk.
+  Status sync_slot(Lock& lock);
+  void sync_in_background();
+
   File file_;
   std::uint64_t format_ = 0;
-  std::uint64_t serial_ = 0;  ///< Of the slot written last; its lowest bit is the slot's place.
   Bytes slot_;
+  std::mutex mutex_;  ///< For the writes to the file, and the members below.
+  std::condition_variable wake_;
+  std::uint64_t serial_ = 0;  ///< Of the slot written last; its lowest bit is the slot's place.
+  std::uint64_t durable_serial_ = 0;
+  Status background_status_;
+  bool is_closing_ = false;
+  std::thread syncer_;  ///< It starts with the first `write`.
 };
 
 }  // namespace parley::disk

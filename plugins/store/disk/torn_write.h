@@ -23,4 +23,19 @@ inline bool may_be_torn(ByteView bytes, std::uint64_t offset) {
   return false;
 }
 
+/// How many of these bytes have certainly reached the disk: those up to the last one that is not
+/// zero, in the sectors up to the first one that ends in zeros.
+inline std::size_t arrived_size(ByteView bytes, std::uint64_t offset) {
+  std::size_t arrived = 0;
+  for (std::size_t at = 0; at < bytes.size();) {
+    const std::size_t size = std::min(sector_size - (offset + at) % sector_size, bytes.size() - at);
+    const ByteView sector = bytes.subspan(at, size);
+    const std::size_t last = text_of(sector).find_last_not_of('\0');
+    if (last != std::string_view::npos) arrived = at + last + 1;
+    if (may_be_torn(sector, offset + at)) break;
+    at += size;
+  }
+  return arrived;
+}
+
 }  // namespace parley::disk

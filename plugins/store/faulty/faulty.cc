@@ -90,8 +90,12 @@ class Faulty final : public Store {
     if (scan.damaged || (marked && scan.intact < mark->size)) {
       found(is_damaged, scan.intact,
             "expected an intact log, found damage in data that was synced");
+    } else if (scan.intact < content->size() && (!marked || scan.was_written_whole)) {
+      // A log gets a durable mark of its own before its first append.
+      found(is_damaged, scan.intact,
+            "expected an intact log, found damage in data that may have been synced");
     } else if (scan.intact < content->size()) {
-      found(StoreReport::Condition::TornTail, scan.intact, "the last append is incomplete");
+      disk::add_torn_tail(report, directory_ / "log", scan.intact);
     }
     return report;
   }
@@ -185,6 +189,11 @@ class Faulty final : public Store {
     return mark_.write_at(0, bytes);
   }
 
+  Status mark_synced_durably() {
+    if (Status marked = mark_synced(size_); !marked) return marked;
+    return mark_.sync();
+  }
+
   Result<Bytes> read_file(const char* name) const {
     const Result<disk::File> file = disk::File::open(directory_ / name, disk::File::Mode::Read);
     if (!file) return file.error();
@@ -217,7 +226,7 @@ class Faulty final : public Store {
     size_ = scan.intact;
     if (Status cut = log_.truncate(size_); !cut) return cut;
     if (Status synced = log_.sync(); !synced) return synced;
-    return mark_synced(size_);
+    return mark_synced_durably();
   }
 
   void tear(Bytes& content) const {
@@ -252,7 +261,7 @@ class Faulty final : public Store {
     generation_ = generation;
     size_ = content.size();
     size_anew_ = size_;
-    return mark_synced(size_);
+    return mark_synced_durably();
   }
 
   fs::path directory_;

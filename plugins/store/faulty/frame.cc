@@ -4,6 +4,7 @@
 #include "core/base/codec.h"
 #include "core/base/digest.h"
 #include "core/base/overloaded.h"
+#include "plugins/store/disk/torn_write.h"
 
 namespace parley::faulty {
 namespace {
@@ -138,6 +139,11 @@ Scan scan_frames(ByteView file) {
     scan.payloads.push_back(frame->payload);
     scan.intact += frame_head_size + frame->payload.size();
   }
+  const ByteView rest = file.subspan(scan.intact);
+  Reader head{rest};
+  const bool is_frame = text_of(head.raw(frame_text.size())) == frame_text;
+  const std::size_t size = frame_head_size + (is_frame ? head.u32() : 0);
+  scan.was_written_whole = disk::arrived_size(rest, scan.intact) >= size;
   // A size may be what is damaged, so the next frame can be anywhere.
   const std::string_view text = text_of(file);
   std::size_t at = text.find(frame_text, scan.intact + 1);

@@ -36,6 +36,8 @@ struct Scan {
   std::uint64_t intact = 0;        ///< Where they end.
   /// Past `intact`: some later intact frame says that damage was durable.
   bool damaged = false;
+  /// The frame at `intact` has reached the disk, so no interrupted write explains it.
+  bool was_written_whole = false;
 };
 /// Precondition: the file has an intact head.
 Scan scan_frames(ByteView file);

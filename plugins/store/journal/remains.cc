@@ -6,20 +6,25 @@
 
 #include "plugins/store/disk/sync_mark.h"
 #include "plugins/store/journal/file_reader.h"
+#include "plugins/store/journal/tail.h"
 
 namespace parley::journal {
 namespace {
 
 class RemainsReader {
  public:
-  void read_file(FileReader& file) {
+  void read_file(FileReader& file, FileNumber number) {
     file.guess_head();
+    ends_in_damage_ = true;
+    std::uint64_t end = file_head_size;
+    std::uint64_t next_frame = number;
     for (std::optional<std::uint64_t> at = file.find_frame(file_head_size); at;) {
       const std::optional<FrameHead> frame = file.frame_at(*at);
       if (!frame || frame->number <= last_frame_) return;
       if (frame->number != last_frame_ + 1) on_gap();
       last_frame_ = frame->number;
-      const std::uint64_t end = *at + frame_head_size + frame->size;
+      next_frame = last_frame_ + 1;
+      end = *at + frame_head_size + frame->size;
       for (std::uint64_t offset = *at + frame_head_size; offset < end;) {
         const std::optional<StoredChange> change = file.change_at(offset, end);
         if (!change || !apply(file, *change)) on_gap();
@@ -27,10 +32,14 @@ class RemainsReader {
       }
       at = file.find_frame(end);
     }
+    ends_in_damage_ =
+        next_frame != last_frame_ + 1 || judge_tail(file, end, next_frame) == Tail::Damaged;
   }
 
-  std::vector<LogRemains> finish(const disk::SyncMark& mark) {
-    if (last_frame_ < mark.synced) on_gap();
+  std::vector<LogRemains> finish(const disk::SyncMark& mark, bool has_newest) {
+    // A node takes a log with an end for one that lacks at most an append that was never synced.
+    if (last_frame_ < mark.synced || mark.has_lost_successor || !has_newest || ends_in_damage_)
+      on_gap();
     std::vector<LogRemains> all;
     all.reserve(logs_.size());
     for (auto& [instance, remains] : logs_) all.push_back(std::move(remains));
@@ -70,6 +79,7 @@ class RemainsReader {
 
   std::map<InstanceId, LogRemains> logs_;
   std::uint64_t last_frame_ = 0;
+  bool ends_in_damage_ = false;  ///< Of the file that was read last.
 };
 
 }  // namespace
@@ -86,13 +96,13 @@ std::vector<LogRemains> remains_of(const std::filesystem::path& directory) {
     if (number < (*mark)->oldest_file) continue;
     Result<FileReader> file = FileReader::open(path);
     if (!file) continue;
-    reader.read_file(*file);
+    reader.read_file(*file, number);
     has_newest = has_newest || (file->head() && file->head()->salt == (*mark)->file_identity &&
                                 file->size() >= (*mark)->file_size);
   }
   // A stale mark does not say how many frames were lost with the newest file or its end.
   if (!has_newest && (*mark)->may_be_stale()) return {};
-  return reader.finish(**mark);
+  return reader.finish(**mark, has_newest);
 }
 
 }  // namespace parley::journal

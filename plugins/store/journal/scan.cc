@@ -3,7 +3,7 @@
 
 #include "core/api/store_damage.h"
 #include "plugins/store/disk/sync_mark.h"
-#include "plugins/store/disk/torn_write.h"
+#include "plugins/store/journal/tail.h"
 
 namespace parley::journal {
 namespace {
@@ -129,43 +129,21 @@ class Scanner {
 
   /// Checks what follows the intact frames.
   void check_rest(FileReader& file, FileState& state, bool newest) {
-    const bool marked = Reader{file.read({state.end, end_marker_size})}.u64() ==
-                        end_marker(state.head.salt, state.next_frame);
-    state.torn = state.head.format_2
-                     ? !file.only_zeros_from(state.end)
-                     : !marked || !file.only_zeros_from(state.end + end_marker_size);
+    const Tail tail = judge_tail(file, state.end, state.next_frame);
+    state.torn = tail != Tail::Clean;
     if (!state.torn) return;
     if (synced_after_damage(file, state) >= state.next_frame) {
       damaged(state.number, state.end, "later data was synced");
     } else if (!newest || (!mark_ && !state.head.format_2)) {
       damaged(state.number, state.end, "the whole file was synced");
-    } else if (mark_ && mark_->synced < state.next_frame && was_written_whole(file, state)) {
+    } else if (mark_ && mark_->has_lost_successor) {
+      damaged(state.number, state.end, "the record of the last sync is damaged too");
+    } else if (tail == Tail::Damaged && (!mark_ || mark_->synced < state.next_frame)) {
       damaged(state.number, state.end, "the last append was complete, and may have been synced");
     } else {
-      found(Condition::TornTail, path_of(directory_, state.number).string() +
-                                     ": the last append is incomplete, at byte " +
-                                     std::to_string(state.end));
+      // If the mark covers the tail, check_end makes this finding a damage.
+      disk::add_torn_tail(scan_.report, path_of(directory_, state.number), state.end);
     }
-  }
-
-  /// Whether all sectors of the frame after the intact ones, and its end marker, reached the disk.
-  static bool was_written_whole(FileReader& file, const FileState& state) {
-    // The first sector held the previous end marker, unless that had not reached the disk either.
-    const std::uint8_t first = Reader{file.read({state.end, 1})}.u8();
-    Bytes earlier;
-    Writer{earlier}.u64(end_marker(state.head.salt, state.next_frame));
-    if (first == 0 || first == earlier.front()) return false;
-    std::uint64_t end = state.end;
-    for (std::uint64_t at = state.end;;) {
-      const ByteView sector = file.read({at, disk::sector_size - at % disk::sector_size});
-      const std::size_t last = text_of(sector).find_last_not_of('\0');
-      if (last != std::string_view::npos) end = at + last + 1;
-      if (sector.empty() || disk::may_be_torn(sector, at)) break;
-      at += sector.size();
-    }
-    return end >= state.end + frame_head_size &&
-           Reader{file.read({end - end_marker_size, end_marker_size})}.u64() ==
-               end_marker(state.head.salt, state.next_frame + 1);
   }
 
   /// The highest frame that a frame after the intact ones reports as synced.
@@ -229,7 +207,7 @@ class Scanner {
                         std::to_string(state.size) + " bytes"
                   : "the log ends at entry " + std::to_string(last) + ", but was synced up to " +
                         std::to_string(mark_->synced);
-    const bool only_last = last >= mark_->synced_before && !mark_->may_be_stale();
+    const bool only_last = last >= mark_->synced_before && mark_->is_exact();
     damaged(state.number, std::min(state.end, state.size),
             what + std::string{only_last ? last_append_remark : ""});
   }

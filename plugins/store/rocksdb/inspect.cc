@@ -138,7 +138,7 @@ class Inspector {
     const std::uint64_t synced = std::max(wal.synced_through, mark.synced);
     if (kept < synced) {
       const bool only_last =
-          kept >= std::max(wal.synced_through, mark.synced_before) && !mark.may_be_stale();
+          kept >= std::max(wal.synced_through, mark.synced_before) && mark.is_exact();
       damaged(file + ": expected an intact log, found " + what +
               " before data that was synced (entry " + std::to_string(synced) +
               ", recoverable up to " + std::to_string(kept) + ")" +
@@ -146,10 +146,11 @@ class Inspector {
     } else if (wal.damage && wal.damage->was_written_whole) {
       damaged(file + ": expected an intact log, found " + what +
               " in an append that was complete, and may have been synced");
+    } else if (mark.has_lost_successor && (wal.damage || wal.ends_in_zeros)) {
+      damaged(file + ": expected an intact log, found " + what +
+              ", and the record of the last sync is damaged too");
     } else if (wal.damage) {
-      disk::add_finding(
-          found_.report, Condition::TornTail,
-          file + ": the last append is incomplete, at byte " + std::to_string(wal.damage->offset));
+      disk::add_torn_tail(found_.report, wal.damage->file, wal.damage->batch_offset);
     } else if (mark.may_be_stale() && wal.ends_in_zeros) {
       // The file's size is synced with each batch, so it serves as the end marker.
       disk::add_finding(found_.report, Condition::TornTail,

@@ -85,7 +85,7 @@ class RemainingRows final : public engine::WriteBatch::Handler {
     return {};
   }
 
-  std::vector<LogRemains> finish(const disk::SyncMark& mark) {
+  std::vector<LogRemains> finish(const disk::SyncMark& mark, const WalScan& wal) {
     if (!in_order_) return {};
     const std::optional<Summary> summary = decode_summary(rows_[summary_key]);
     std::erase_if(rows_, [](const auto& row) { return row.first.size() != key_size; });
@@ -95,7 +95,10 @@ class RemainingRows final : public engine::WriteBatch::Handler {
       LogRemains& remains = all.emplace_back(LogRemains{instance_of(rows_.begin()->first)});
       digest += digest_of(remains.instance, take_log(remains));
     }
-    if (!summary || summary->sequence < mark.synced) return all;
+    // A node takes a log with an end for one that lacks at most an append that was never synced.
+    if (!summary || summary->sequence < std::max(mark.synced, wal.synced_through) ||
+        mark.has_lost_successor || wal.ends_in_damage)
+      return all;
     for (LogRemains& remains : all)
       remains.has_end = summary->digest == digest || appended_.contains(remains.instance);
     return all;
@@ -155,8 +158,9 @@ std::vector<LogRemains> remains_of(const std::filesystem::path& directory,
   RemainingRows rows;
   rows.read_tables(*opened.db);
   const auto on_batch = [&](ByteView batch) { rows.read_batch(batch); };
-  if (!scan_wal_files(directory, {.on_batch = on_batch})) return {};
-  return rows.finish(**mark);
+  const Result<WalScan> wal = scan_wal_files(directory, {.on_batch = on_batch});
+  if (!wal) return {};
+  return rows.finish(**mark, *wal);
 }
 
 }  // namespace parley::rocksdb

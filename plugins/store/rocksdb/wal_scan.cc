@@ -73,21 +73,41 @@ std::optional<Fragment> fragment_at(ByteView rest) {
   return Fragment{type, rest.subspan(header_size, length)};
 }
 
-/// Whether all sectors of the damaged fragment at this place in the block reached the disk.
+/// Whether the fragment is intact apart from one bit of its length.
+bool has_flipped_length(ByteView rest, std::uint32_t crc, std::size_t length) {
+  for (int bit = 0; bit < 16; ++bit) {
+    const std::size_t other = length ^ (std::size_t{1} << bit);
+    if (header_size + other <= rest.size() &&
+        masked_crc(rest.subspan(header_size - 1, other + 1)) == crc)
+      return true;
+  }
+  return false;
+}
+
+/// Whether no interrupted write explains the bad fragment at this place in the block.
 bool was_written_whole(ByteView block, std::size_t at) {
-  Reader header{block.subspan(at)};
-  header.u32();
-  const std::size_t end = at + header_size + header.u16();
+  const ByteView rest = block.subspan(at);
+  const std::size_t arrived = disk::arrived_size(rest, at);
+  if (arrived < header_size) return false;
+  Reader header{rest};
+  const std::uint32_t crc = header.u32();
+  const std::size_t length = header.u16();
   const std::uint8_t type = header.u8();
-  return header.ok() && type >= type_full && type <= type_last && end <= block.size() &&
-         (end == block.size() || fragment_at(block.subspan(end))) && block[end - 1] != 0 &&
-         !disk::may_be_torn(block.subspan(at, end - at), at);
+  if (has_flipped_length(rest, crc, length)) return true;
+  // RocksDB writes no such header. The bytes matter only if they have room for a batch.
+  if (type < type_full || type > type_last || at + header_size + length > block_size)
+    return arrived >= header_size + batch_header_size;
+  // The header and the payload may have been written by two system calls.
+  return arrived >= header_size + length &&
+         disk::arrived_size(rest.subspan(header_size), at + header_size) >= length;
 }
 
 /// Walks one file: intact fragments, and what lies between them.
 class WalReader {
  public:
-  WalReader(const std::filesystem::path& file, WalScan& scan) : file_(file), scan_(scan) {}
+  WalReader(const std::filesystem::path& file, WalScan& scan) : file_(file), scan_(scan) {
+    scan_.batches_end = 0;
+  }
 
   /// Takes the next block of the file. Only the last one may be short.
   void read_block(ByteView block) {
@@ -98,14 +118,14 @@ class WalReader {
     if (written > 0 && after_zeros_) damaged();
     for (std::size_t at = 0; at < block.size() && block_size - at >= header_size;) {
       if (const std::optional<Fragment> fragment = fragment_at(block.subspan(at))) {
-        take(*fragment);
         at += header_size + fragment->payload.size();
+        take(*fragment, block_offset_ + at);
         scan_.intact_end = intact_end_ = block_offset_ + at;
       } else if (at >= written) {
         after_zeros_ = true;
         break;
       } else {
-        damaged(!scan_.damage && was_written_whole(block, at));
+        damaged(!in_damage_ && was_written_whole(block, at));
         ++at;  // The length may be what is damaged: look everywhere.
       }
     }
@@ -119,12 +139,14 @@ class WalReader {
 
  private:
   void damaged(bool is_whole = false) {
-    if (!scan_.damage) scan_.damage = WalDamage{file_, intact_end_, is_whole};
+    if (!scan_.damage) scan_.damage = WalDamage{file_, intact_end_, is_whole, scan_.batches_end};
+    scan_.ends_in_damage = scan_.ends_in_damage || is_whole;
+    in_damage_ = true;
     batch_open_ = false;
     after_zeros_ = false;
   }
 
-  void take(const Fragment& fragment) {
+  void take(const Fragment& fragment, std::uint64_t end) {
     const bool begins = fragment.type == type_full || fragment.type == type_first;
     // A batch that never ended, or an end without its beginning.
     if (begins == batch_open_) damaged();
@@ -132,7 +154,11 @@ class WalReader {
     if (scan_.on_batch && (begins || batch_open_)) {
       if (begins) batch_.clear();
       batch_.insert(batch_.end(), fragment.payload.begin(), fragment.payload.end());
-      if (fragment.type == type_full || fragment.type == type_last) scan_.on_batch(batch_);
+    }
+    if (fragment.type == type_full || (fragment.type == type_last && batch_open_)) {
+      if (scan_.on_batch) scan_.on_batch(batch_);
+      scan_.batches_end = end;
+      scan_.ends_in_damage = in_damage_ = false;
     }
     batch_open_ = fragment.type == type_first || (fragment.type == type_middle && batch_open_);
   }
@@ -153,6 +179,7 @@ class WalReader {
   std::uint64_t intact_end_ = 0;  ///< Of the last intact fragment.
   bool after_zeros_ = false;
   bool batch_open_ = false;
+  bool in_damage_ = false;  ///< There was damage since the last whole batch.
 };
 
 }  // namespace

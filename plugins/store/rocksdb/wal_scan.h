@@ -27,6 +27,7 @@ struct WalDamage {
   std::filesystem::path file;
   std::uint64_t offset = 0;
   bool was_written_whole = false;  ///< No interrupted write explains it.
+  std::uint64_t batch_offset = 0;  ///< The end of the last whole batch before it.
 };
 
 struct WalScan {
@@ -35,6 +36,10 @@ struct WalScan {
   std::uint64_t synced_through = 0;
   bool ends_in_zeros = false;    ///< The last file does. RocksDB writes none there.
   std::uint64_t intact_end = 0;  ///< The offset after the last intact fragment.
+  /// The offset after the last whole batch of the last file. `on_batch` finds the one before.
+  std::uint64_t batches_end = 0;
+  /// No interrupted write explains what follows the last whole batch.
+  bool ends_in_damage = false;
   /// If set, it is called with every whole batch, also after damage.
   std::function<void(ByteView batch)> on_batch{};
 };

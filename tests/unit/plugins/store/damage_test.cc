@@ -162,6 +162,37 @@ class DamageTest : public DurableStoreTest<Factory> {
     }
     return copy;
   }
+  /// Syncs two more records at once, and goes on in a copy whose mark, of an earlier boot, does not
+  /// know of them. Returns the log as it was before.
+  std::string add_unmarked_sync(const Bytes& first, const Bytes& second) {
+    const auto store = reopen();
+    const std::string mark = content_of(this->directory_ / "synced");
+    std::string before = content_of(newest_log());
+    for (const Bytes& bytes : {first, second}) {
+      const StoreChange change{busy, {Append{SharedBytes{bytes}}}};
+      EXPECT_TRUE(store->append({&change, 1}).ok());
+    }
+    EXPECT_TRUE(store->sync().ok());
+    this->directory_ = this->image();
+    Base::overwrite(this->directory_ / "synced", 0, mark);
+    set_boot(this->directory_, disk::current_boot() + 2);
+    return before;
+  }
+  static void set_boot(const fs::path& directory, std::uint64_t boot) {
+    constexpr std::uint64_t format = is_journal ? 3 : 2;
+    StoreReport ignored;
+    disk::SyncMark mark = disk::read_sync_mark(directory, format, ignored).value().value();
+    mark.boot = boot;
+    ASSERT_TRUE(disk::SyncMarkFile{}.open(directory, format, mark).ok());
+  }
+  /// Where the next append goes in a log with this content.
+  static std::size_t end_of(const std::string& log) {
+    return is_journal ? log.find_last_not_of('\0') + 1 - 8 : log.size();
+  }
+  static bool has_end(const fs::path& directory) {
+    const std::vector<LogRemains> all = Factory{}.read_remains(directory, config());
+    return !all.empty() && all.front().has_end;
+  }
   fs::path newest_log() const {
     const std::vector<fs::path> all = files();
     return *std::find_if(all.rbegin(), all.rend(), is_log);
@@ -272,6 +303,85 @@ TYPED_TEST(DamageTest, AfterAPowerFailureAFlippedBitIsDamageAndAMissingSectorIsA
     this->overwrite(copy / this->newest_log().filename(), sector, found);
     EXPECT_EQ(this->inspect(copy).condition,
               found == "y" ? Condition::Damaged : Condition::TornTail);
+  }
+}
+
+TYPED_TEST(DamageTest, NoChoiceOfSectorsAndNoPrefixOfAnUnsyncedWriteIsDamage) {
+  this->fill(2, 100);
+  std::string before = this->add_unmarked_sync(Bytes(900, 'x'), Bytes(900, 0));
+  const fs::path log = this->newest_log();
+  const std::size_t begin = this->end_of(before);
+  const std::string after = content_of(log).substr(0, this->used_size(log));
+  before.resize(after.size());
+  const auto expect_crash = [&](const std::string& content) {
+    this->overwrite(log, 0, content);
+    const StoreReport report = this->inspect(this->directory_);
+    EXPECT_NE(report.condition, Condition::Damaged) << report.detail;
+    if (report.torn_file.empty()) return;
+    EXPECT_EQ(report.torn_file, log);
+    EXPECT_GE(report.torn_offset, begin);
+    EXPECT_TRUE(content.starts_with(after.substr(0, report.torn_offset)));
+  };
+  const std::size_t first = begin / 512;
+  const std::size_t sectors = (after.size() - 1) / 512 + 1 - first;
+  for (unsigned lost = 0; lost < 1U << sectors; ++lost) {
+    std::string content = after;
+    for (std::size_t i = 0; i < sectors; ++i) {
+      const std::size_t at = (first + i) * 512;
+      if ((lost >> i & 1) != 0) content.replace(at, 512, before, at, 512);
+    }
+    expect_crash(content);
+  }
+  for (std::size_t end = begin; end < after.size(); end += end < begin + 50 ? 1 : 97)
+    expect_crash(after.substr(0, end) + before.substr(end));
+}
+
+TYPED_TEST(DamageTest, NoFlippedBitBeyondAStaleMarkPassesForATornTail) {
+  this->fill(2, 100);
+  const std::size_t begin = this->end_of(this->add_unmarked_sync(Bytes(9, 'x'), Bytes(9, 'y')));
+  const fs::path log = this->newest_log();
+  const std::string content = content_of(log);
+  EXPECT_TRUE(this->has_end(this->directory_));
+  for (std::size_t at = begin; at < this->end_of(content); ++at) {
+    this->flip_byte(log, at);
+    EXPECT_EQ(this->inspect(this->directory_).condition, Condition::Damaged) << at - begin;
+    if (at >= content.rfind("yyyyyyyyy")) {
+      EXPECT_FALSE(this->has_end(this->directory_)) << at - begin;
+    }
+    this->flip_byte(log, at);
+  }
+}
+
+// Goal: the lost slot may have covered the tail, unless one power failure explains both.
+TYPED_TEST(DamageTest, ABadSlotOfTheMarkDecidesWhetherABadTailIsTorn) {
+  this->fill(3, 100, /*killed=*/true);
+  const std::uint64_t now = disk::current_boot();
+  constexpr std::size_t in_fields = 20;
+  constexpr std::size_t in_zeros = 200;
+  const std::tuple<std::uint64_t, std::size_t, Condition> cases[] = {
+      {now, in_fields, Condition::Damaged},
+      {now + 2, in_fields, Condition::TornTail},
+      {now + 2, in_zeros, Condition::Damaged},
+      {0, in_zeros, Condition::TornTail}};
+  const std::size_t end = this->end_of(content_of(this->newest_log()));
+  for (const auto& [boot, offset, expected] : cases) {
+    SCOPED_TRACE(::testing::Message() << "boot " << boot << ", byte " << offset);
+    const fs::path copy = this->image();
+    const fs::path log = copy / this->newest_log().filename();
+    this->set_boot(copy, boot);
+    this->flip_byte(copy / "synced", offset);
+    EXPECT_EQ(this->inspect(copy).condition, Condition::TornTail);
+    EXPECT_EQ(this->inspect(copy).torn_file, fs::path{});
+    this->overwrite(log, end, "half a record");
+    const StoreReport report = this->inspect(copy);
+    const bool is_torn = expected == Condition::TornTail;
+    EXPECT_EQ(report.condition, expected);
+    EXPECT_EQ(report.torn_file, is_torn ? log : fs::path{});
+    EXPECT_EQ(report.torn_offset, is_torn ? end : 0);
+    EXPECT_EQ(this->has_end(copy), is_torn);
+    fs::remove(copy / "synced");
+    EXPECT_EQ(this->inspect(copy).condition, Condition::Damaged);
+    EXPECT_FALSE(this->has_end(copy));
   }
 }
 

@@ -244,8 +244,14 @@ TEST_F(FaultyTest, InspectDistinguishesATornTailFromLostData) {
   ASSERT_TRUE(append().ok());
   store_.reset();
   EXPECT_EQ(condition(), Condition::Intact);
+  std::fstream{directory_ / "log"}.seekp(-3, std::ios::end).put('?');
+  EXPECT_EQ(condition(), Condition::Damaged) << "no interrupted write changes a byte";
   fs::resize_file(directory_ / "log", synced + 1);
   EXPECT_EQ(condition(), Condition::TornTail);
+  EXPECT_EQ(Factory{}.inspect(directory_, config_with({}))->torn_offset, synced);
+  fs::rename(directory_ / "log.synced", directory_ / "away");
+  EXPECT_EQ(condition(), Condition::Damaged) << "the lost mark may have covered the tail";
+  fs::rename(directory_ / "away", directory_ / "log.synced");
   fs::resize_file(directory_ / "log", synced - 1);
   EXPECT_EQ(condition(), Condition::Damaged);
   fs::remove(directory_ / "log");
@@ -254,13 +260,14 @@ TEST_F(FaultyTest, InspectDistinguishesATornTailFromLostData) {
 
 TEST_F(FaultyTest, ACutLogLeavesWholeAppends) {
   open();
+  fs::copy(directory_ / "log.synced", directory_ / "stale");
   for (int i = 0; i < 20; ++i) ASSERT_TRUE(append().ok());
   store_.reset();
   std::size_t before = 20;
   for (auto size = fs::file_size(directory_ / "log"); size > head_size; size -= size / 40 + 1) {
     if (size > fs::file_size(directory_ / "log")) continue;
     fs::resize_file(directory_ / "log", std::max<std::uintmax_t>(size, head_size));
-    fs::remove(directory_ / "log.synced");  // As after a power failure.
+    fs::copy(directory_ / "stale", directory_ / "log.synced", fs::copy_options::overwrite_existing);
     open();
     EXPECT_LE(count(), before);
     before = count();

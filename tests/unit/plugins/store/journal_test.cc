@@ -76,16 +76,42 @@ TEST_F(JournalTest, ATruncatedTailLeavesWholeAppends) {
   EXPECT_EQ(kept_before, 0u);
 }
 
-// Goal: a last write of which only the beginning arrived is a torn tail, not damage.
-TEST_F(JournalTest, AZeroedOrGarbledTailLeavesWholeAppends) {
+// Goal: a last write of which only the beginning arrived leaves zeros, and no other bytes.
+TEST_F(JournalTest, AZeroedTailIsCutAndAGarbledOneIsDamage) {
   fill(10, 0);
-  for (const char filler : {'\0', 'x'}) {
-    for (const std::uint64_t tail : {1u, 7u, 50u, 200u}) {
-      const fs::path copy = image();
-      overwrite(only_file(copy), synced_size_ - tail, std::string(tail + 4'096, filler));
-      EXPECT_EQ(intact_prefix(copy), 9u);
-    }
+  for (const std::uint64_t tail : {1u, 7u, 50u, 200u}) {
+    const fs::path zeroed = image();
+    overwrite(only_file(zeroed), synced_size_ - tail, std::string(tail + 4'096, '\0'));
+    EXPECT_EQ(intact_prefix(zeroed), 9u);
+    const fs::path garbled = image();
+    overwrite(only_file(garbled), synced_size_ - tail, std::string(tail + 4'096, 'x'));
+    expect_refused(garbled, only_file(garbled), "may have been synced");
   }
+}
+
+TEST_F(JournalTest, AnAppendWithoutAValidHeadIsTornOnlyIfItBreaksOffWithASector) {
+  fill(3, 0);
+  const std::size_t two_sectors = 1'024 - synced_size_ % 512;
+  const auto condition = [&](std::string tail, std::size_t size) {
+    const fs::path copy = image();
+    tail.resize(size, 'x');
+    overwrite(only_file(copy), synced_size_, tail);
+    return Factory{}.inspect(copy, {})->condition;
+  };
+  EXPECT_EQ(condition("jrnl", two_sectors), StoreReport::Condition::TornTail);
+  EXPECT_EQ(condition("jrnl", two_sectors - 20), StoreReport::Condition::Damaged);
+  EXPECT_EQ(condition("", two_sectors), StoreReport::Condition::Damaged);
+}
+
+TEST_F(JournalTest, TheRemainsOfAShortenedFileHaveNoEnd) {
+  auto store = open(directory_).value();
+  ASSERT_TRUE(store->recover(instance).ok());
+  append(*store, 1);
+  ASSERT_TRUE(store->sync().ok());
+  store.reset();
+  EXPECT_TRUE(Factory{}.read_remains(directory_, {}).at(0).has_end);
+  fs::resize_file(only_file(directory_), written_size(only_file(directory_)));
+  EXPECT_FALSE(Factory{}.read_remains(directory_, {}).at(0).has_end);
 }
 
 TEST_F(JournalTest, DamageBeforeSyncedDataIsAnErrorThatNamesTheFile) {
@@ -115,7 +141,7 @@ TEST_F(JournalTest, DamageAmongWhatWasNeverSyncedIsCut) {
 // Goal: what was cut does not come back behind what is written in its place.
 TEST_F(JournalTest, WhatWasCutIsGoneForGood) {
   fill(1, 2);
-  flip_byte(only_file(directory_), synced_size_ + frame_head_size + 10);
+  overwrite(only_file(directory_), synced_size_, std::string(end_marker_size, '\0'));
   {
     auto store = open(directory_).value();
     ASSERT_EQ(store->recover(instance)->records.size(), 1u);

@@ -59,17 +59,17 @@ TEST_F(RocksDbTest, ATruncatedTailLeavesWholeBatches) {
   EXPECT_LE(kept_before, 1u);
 }
 
-// Goal: preallocated space that was never written, and a last write of which
-// only the beginning arrived, are torn tails and not damage.
-TEST_F(RocksDbTest, AZeroedOrGarbledTailLeavesWholeBatches) {
+// Goal: a last write of which only the beginning arrived leaves zeros, and no other bytes.
+TEST_F(RocksDbTest, AZeroedTailIsCutAndAGarbledOneIsDamage) {
   fill(10, 0);
   const std::uint64_t size = fs::file_size(log_of(directory_));
-  for (const char filler : {'\0', 'x'}) {
-    for (std::uint64_t tail : {1u, 7u, 50u, 300u}) {
-      const fs::path copy = image();
-      overwrite(log_of(copy), size - tail, std::string(tail + 4'096, filler));
-      EXPECT_GE(intact_prefix(copy), 8u);
-    }
+  for (const std::uint64_t tail : {1u, 7u, 50u, 300u}) {
+    const fs::path zeroed = image();
+    overwrite(log_of(zeroed), size - tail, std::string(tail + 4'096, '\0'));
+    EXPECT_GE(intact_prefix(zeroed), 8u);
+    const fs::path garbled = image();
+    overwrite(log_of(garbled), size - tail, std::string(tail + 4'096, 'x'));
+    expect_refused(garbled, log_of(garbled), "may have been synced");
   }
 }
 
