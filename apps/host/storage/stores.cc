@@ -26,6 +26,7 @@
 #include "apps/host/storage/store_replacement.h"
 #include "apps/host/storage/store_settings.h"
 #include "apps/host/storage/store_upgrade.h"
+#include "apps/host/storage/torn_append.h"
 #include "apps/service/resp_settings.h"
 #include "core/kernel/log_entry.h"
 #include "core/kernel/recovery/policy.h"
@@ -418,10 +419,7 @@ Result<std::unique_ptr<Store>> Stores::open_checked(const StoreFactory& factory,
   } else if (report->condition == StoreReport::Condition::TornTail) {
     if (Status noted = note_loss(DataLoss::LastAppend); !noted) return noted.error();
     ++faults_.torn_tails;
-    log_warning(
-        record_.node,
-        report->detail +
-            "; the incomplete last append is truncated, and treated as possibly acknowledged");
+    log_warning(record_.node, keep_torn_append(directory_ / use.name, *report));
   }
   return open_numbered(factory, use);
 }

@@ -158,9 +158,11 @@ Result<PrincipalId> owner_of_directory(const fs::path& path, const Tables& table
 /// A node that has found damage runs on with a new store.
 std::string stores_set_aside(const fs::path& node) {
   std::string text;
-  for (const FilePath& store : local_file(node / "damaged").readable_entries())
+  for (const FilePath& store : local_file(node / "damaged").readable_entries()) {
+    if (!store.is_directory()) continue;  // It holds the bytes of a torn append.
     text += "\nThe node has set a damaged store aside, which may hold more. Salvage " +
             store.string() + " too.";
+  }
   return text;
 }
 

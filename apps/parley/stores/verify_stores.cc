@@ -91,8 +91,8 @@ void print_reports(const StoreReports& reports) {
       fmt::print("  This store plugin cannot check its files.\n");
     } else if (report.condition == StoreCondition::TornTail) {
       fmt::print(
-          "  A crash during a write causes this, and so does damage to the last append. The node\n"
-          "  drops that append when it starts, and treats it as possibly acknowledged.\n");
+          "  A crash during a write causes this. The node drops the incomplete append when it\n"
+          "  starts, and keeps its bytes in the folder damaged.\n");
     }
   }
 }

@@ -109,7 +109,7 @@ TEST(StorageTest, AReadOnlyDirectoryIsRefused) {
 }
 
 // Goal: what a crash leaves of the last write is cut, and costs nothing that was acknowledged.
-TEST(StorageTest, ATornEndOfTheLogIsCut) {
+TEST(StorageTest, ATornEndOfTheLogIsCutAndKeptWhileAMemberStaysOff) {
   ShippedCluster cluster{"kv.toml", with_store("rocksdb")};
   cluster.start_all();
   Load load{cluster.folder(), cluster.addresses()};
@@ -119,8 +119,12 @@ TEST(StorageTest, ATornEndOfTheLogIsCut) {
     std::ofstream{log_file(cluster, node, "rocksdb"), std::ios::app | std::ios::binary}
         << "half a record";
   }
-  cluster.start_all();
+  for (const char* node : {"r1", "r2"}) cluster.start(node);
+  EXPECT_TRUE(cluster.is_ready("r1"));
   EXPECT_TRUE(load.goes_on());
+  EXPECT_TRUE(fs::is_regular_file(cluster.data_of("r1") / "damaged" / "rocksdb.torn.1"));
+  cluster.start("r3");
+  EXPECT_TRUE(cluster.is_ready("r3"));
   load.finish_and_judge();
   cluster.stop_all();
 }

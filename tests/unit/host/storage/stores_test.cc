@@ -3,6 +3,10 @@
 
 #include <gtest/gtest.h>
 
+#include <fstream>
+
+#include "apps/host/storage/local_files.h"
+#include "apps/host/storage/torn_append.h"
 #include "tests/unit/host/node/host_fixture.h"
 
 namespace parley {
@@ -33,6 +37,32 @@ TEST_F(StoresTest, AStoreThatForgotEverythingIsNotTakenForANewOne) {
 TEST_F(StoresTest, ANodeThatCrashedBeforeItsStoreWasMadeStartsAnew) {
   ASSERT_TRUE(claim_directory(directory_.path(), cluster_record(cluster_.tables(), self)));
   EXPECT_TRUE(open());
+}
+
+TEST_F(StoresTest, TheLatestTornAppendsAreKeptWithoutTheirZeros) {
+  const std::filesystem::path place = directory_.path() / "journal";
+  const std::filesystem::path folder = directory_.path() / "damaged";
+  std::filesystem::create_directory(place);
+  const StoreReport report{.torn_file = place / "log", .torn_offset = 6};
+  const auto keep = [&](const std::string& tail) {
+    std::ofstream{report.torn_file} << "synced" << tail << std::string(100, '\0');
+    return keep_torn_append(place, report);
+  };
+  EXPECT_TRUE(keep("").ends_with("last append is truncated"));
+  std::ofstream{folder} << "in the way";
+  EXPECT_NE(keep("cut").find("cannot be kept"), std::string::npos);
+  std::filesystem::remove(folder);
+  std::filesystem::create_directories(folder / "journal.1");
+  std::ofstream{folder / "journal.torn.1.tmp"} << "interrupted";
+  for (unsigned number = 1; number <= torn_copies_max + 3; ++number) {
+    const std::filesystem::path copy = folder / ("journal.torn." + std::to_string(number));
+    const std::string tail = '\0' + std::to_string(number);
+    EXPECT_TRUE(keep(tail).ends_with(copy.string()));
+    EXPECT_EQ(local_file(copy).read().value(), tail);
+  }
+  EXPECT_EQ(local_file(folder).readable_entries().size(), torn_copies_max + 1);
+  EXPECT_TRUE(std::filesystem::exists(folder / "journal.1"));
+  EXPECT_FALSE(std::filesystem::exists(folder / "journal.torn.3"));
 }
 
 }  // namespace
