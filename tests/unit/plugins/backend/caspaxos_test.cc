@@ -169,6 +169,27 @@ TEST(CasPaxosTest, KeepsItsOwnPromiseBeforeAnybodyHearsOfTheBallot) {
   EXPECT_GT(later.published<Prepare>()->ballot, used);
 }
 
+TEST(CasPaxosTest, OnlyATornAppendIsDismissedWhileAMemberIsDown) {
+  Member proposer{p1};
+  proposer.pull("k");
+  const Prepare prepare = proposer.published<Prepare>().value();
+  for (const bool is_torn : {true, false}) {
+    Member member{p0};
+    const RequestId recovery{77};
+    member.step(Submit{recovery, port_recovery, parley::encode(RecoveryRequest{5, is_torn})});
+    member.hears(p1, prepare);
+    EXPECT_TRUE(member.sent<Promise>().empty());
+    member.step(Submit{RequestId{78}, port_dismiss_torn_append, {}});
+    const auto ends_recovery = [&](const Effect& effect) {
+      const auto* reply = std::get_if<Reply>(&effect);
+      return reply != nullptr && reply->request == recovery;
+    };
+    EXPECT_EQ(std::ranges::any_of(member.effects(), ends_recovery), is_torn);
+    member.hears(p1, prepare);
+    EXPECT_EQ(member.sent<Promise>().size(), is_torn ? 1U : 0U);
+  }
+}
+
 TEST(CasPaxosTest, PartitionsHaveBallotsOfTheirOwnAndRunAtOnce) {
   Member member{p0};
   const RequestId first = member.pull("a");

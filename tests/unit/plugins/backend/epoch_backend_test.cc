@@ -140,6 +140,24 @@ TEST_P(EpochBackendTest, AllMembersRecoverFromATornLastAppend) {
   }
 }
 
+TEST_P(EpochBackendTest, OnlyATornAppendIsDismissedWhileAMemberIsDown) {
+  for (const bool is_torn : {true, false}) {
+    for (const std::uint32_t down : {0U, 1U, 2U}) {
+      SCOPED_TRACE(::testing::Message() << "torn: " << is_torn << ", down: " << down);
+      Cluster& cluster = start();
+      const std::uint32_t rest[] = {(down + 1) % 3, (down + 2) % 3};
+      cluster.crash(down);
+      for (const std::uint32_t node : rest) cluster.lose_data(node, is_torn);
+      for (const std::uint32_t node : rest) cluster.start(node);
+      cluster.run_for(2s);
+      EXPECT_TRUE(cluster.recovers(rest[0]) && cluster.recovers(rest[1]));
+      for (const std::uint32_t node : rest) cluster.call(node, port_dismiss_torn_append, {}, 0s);
+      EXPECT_EQ(writes(), is_torn);
+      for (const std::uint32_t node : rest) EXPECT_EQ(cluster.recovers(node), !is_torn);
+    }
+  }
+}
+
 TEST_P(EpochBackendTest, ALastAppendThatWasAcknowledgedSurvivesOnAnotherTornMember) {
   for (const std::uint32_t damaged : {0U, 1U}) {
     Cluster& cluster = start(2, 2);

@@ -36,6 +36,31 @@ TEST(MultiPaxosRecoveryTest, AnEmptiedMemberThatWasAddedLaterIsNotRecoveredBefor
   EXPECT_FALSE(member.has_replied());
 }
 
+TEST(MultiPaxosRecoveryTest, OnlyATornAppendIsDismissedWhileAMemberIsDown) {
+  const Ballot own = ScriptedMember::ballot(2, 2);
+  const struct {
+    const char* loss;
+    bool last_append_only;
+    std::set<Index> gaps;
+    bool votes;
+  } cases[] = {{"a torn append", true, {}, true},
+               {"a larger loss", false, {}, false},
+               {"a gap", true, {1}, false},
+               {"an uncertain end", true, {2}, false}};
+  for (const auto& each : cases) {
+    SCOPED_TRACE(each.loss);
+    ScriptedMember member{cluster_of()};
+    member.restart(log_of({own, own}, 2, each.gaps));
+    member.lose_data(each.last_append_only);
+    member.answer(2, {.promised = own, .last = {own, 2}});
+    EXPECT_FALSE(member.votes_for(ScriptedMember::ballot(7, 2), {own, 2}));
+    member.step(Submit{RequestId{2}, port_dismiss_torn_append, {}});
+    EXPECT_EQ(member.has_replied(), each.votes);
+    EXPECT_FALSE(member.votes_for(ScriptedMember::ballot(8, 2), {own, 1}));
+    EXPECT_EQ(member.votes_for(ScriptedMember::ballot(9, 2), {own, 2}), each.votes);
+  }
+}
+
 TEST(MultiPaxosRecoveryTest, AnswersToAnotherEpisodeRestoreNothing) {
   ScriptedMember member{cluster_of()};
   member.lose_data();
