@@ -55,7 +55,7 @@ function(parley_add_torture name timeout)
 endfunction()
 foreach(store journal rocksdb faulty)
   parley_add_torture(${store} 300 --seconds 12 --store ${store}
-    --faults kill,crash_all,pause$<$<STREQUAL:${store},faulty>:,disk>$<$<STREQUAL:${store},journal>:,apply>)
+    --faults kill,crash_all,pause,power_failure$<$<STREQUAL:${store},faulty>:,disk>$<$<STREQUAL:${store},journal>:,apply>)
 endforeach()
 parley_add_torture(handover 600 --handover chain,pbft,multi_paxos --keys 10000 --clients 2)
 parley_add_torture(links 600 --rounds 8 --clients 3 --faults partition,one_way,black_hole,bandwidth)
@@ -66,7 +66,8 @@ foreach(store journal rocksdb)
 endforeach()
 parley_add_torture(storage_caspaxos 600 --rounds 4 --backend caspaxos ${storage_faults})
 foreach(backend multi_paxos caspaxos chain primary_backup vertical_paxos proved_paxos)
-  parley_add_torture(all_killed_${backend} 300 --rounds 8 --backend ${backend} --faults crash_all)
+  parley_add_torture(all_killed_${backend} 300 --rounds 6 --backend ${backend}
+    --faults crash_all,power_failure)
 endforeach()
 
 # A stranger's plugin, from its template to a plugin directory. One kind always,

@@ -150,7 +150,7 @@ std::string Cluster::placement_text(const std::string& backend) const {
 Status Cluster::write_deployment(const fs::path& file, const std::string& backend,
                                  const std::string& resp_keys) const {
   std::ofstream out{file};
-  out << "schema = 1\n[deployment]\nname = \"torture\"\ndata_dir = \"data\"\n"
+  out << "schema = 1\n[deployment]\nname = \"torture\"\ndata_dir = \"data\"\nfounding = \"all\"\n"
       << "[keys]\ndirectory = \"keys\"\n[plugins]\n"
       << "directories = [\"" << options_.programs << "/../plugins\"]\n[principals]\n";
   for (const Node& node : nodes_) {
@@ -315,6 +315,13 @@ void Cluster::kill(std::size_t node) {
   nodes_[node].process.signal(SIGKILL);
   const std::optional<int> status = nodes_[node].process.wait(kill_patience_ms);
   if (status != 128 + SIGKILL) note(fmt::format("{} was not killed", nodes_[node].name));
+}
+
+void Cluster::kill_all() {
+  for (const Node& node : nodes_) {
+    if (node.process.running()) node.process.signal(SIGKILL);
+  }
+  for (std::size_t i = 0; i < size(); ++i) kill(i);
 }
 
 void Cluster::pause(std::size_t node) {

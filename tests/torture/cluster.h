@@ -47,6 +47,8 @@ class Cluster {
   void start(std::size_t node);
   bool running(std::size_t node) const { return nodes_[node].process.running(); }
   void kill(std::size_t node);
+  /// Kills every node before it waits for any.
+  void kill_all();
   /// Stops the node cleanly, and notes any status but 0.
   void stop(std::size_t node);
   /// Leaves the node down for the rest of the campaign.

@@ -112,6 +112,10 @@ void print_faults(const Nemesis& nemesis) {
         "procedure\n",
         storage.recovered(), storage.refused());
   }
+  if (const PowerFailures& failures = nemesis.power_failures(); failures.count > 0) {
+    fmt::print("power failures that left a minority off: {}, with a torn append in the rest: {}\n",
+               failures.count, failures.torn);
+  }
   if (!nemesis.changes().results().empty()) fmt::print("`parley apply` during the faults\n");
   for (const auto& [result, count] : nemesis.changes().results())
     fmt::print("  {:>4} {}\n", count, result);

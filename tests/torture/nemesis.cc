@@ -7,6 +7,8 @@
 #include <numeric>
 #include <thread>
 
+#include "tests/torture/unsynced_writes.h"
+
 namespace parley::torture {
 namespace {
 
@@ -43,11 +45,7 @@ void Nemesis::add_class(FaultClass one, const std::string& why_not, std::functio
 void Nemesis::add_classes() {
   const bool faulty = options_.store == "faulty";
   add_class(FaultClass::Kill, "", [this] { return kill(some_nodes(cluster_.size()), "kill"); });
-  add_class(FaultClass::CrashAll, "", [this] {
-    std::vector<std::size_t> all(cluster_.size());
-    std::iota(all.begin(), all.end(), std::size_t{0});
-    return kill(all, "crash_all");
-  });
+  add_class(FaultClass::CrashAll, "", [this] { return crash_all(); });
   add_class(FaultClass::Pause, "", [this] { return pause(); });
   add_class(FaultClass::Partition, network_.why_not(), [this] { return partition(); });
   if (faulty) {
@@ -70,6 +68,9 @@ void Nemesis::add_classes() {
   add_class(FaultClass::Bandwidth,
             options_.has(FaultClass::Bandwidth) ? network_.limit_why_not() : "",
             [this] { return bandwidth(); });
+  add_class(FaultClass::PowerFailure,
+            options_.store == "memory" ? "the memory store has no files" : "",
+            [this] { return power_failure(); });
 }
 
 void Nemesis::run(Clock::time_point end, const std::atomic<bool>& stopping) {
@@ -155,6 +156,50 @@ Nemesis::Fault Nemesis::kill(const std::vector<std::size_t>& nodes, const std::s
             for (const std::size_t node : nodes) cluster_.start(node);
           },
           nodes.size() < cluster_.size()};
+}
+
+Nemesis::Fault Nemesis::crash_all() {
+  std::vector<std::size_t> all(cluster_.size());
+  std::iota(all.begin(), all.end(), std::size_t{0});
+  return kill(all, "crash_all");
+}
+
+Nemesis::Fault Nemesis::power_failure() {
+  // With a node out of service, no further one may stay off.
+  if (!storage_.possible()) return crash_all();
+  const std::vector<std::size_t> off =
+      some_nodes(is_byzantine_backend(options_.backend) ? 1 : (cluster_.size() - 1) / 2);
+  std::vector<std::size_t> rest;
+  for (std::size_t node = 0; node < cluster_.size(); ++node) {
+    if (std::ranges::count(off, node) == 0) rest.push_back(node);
+  }
+  const auto found_torn_append = [this](std::size_t node) {
+    return cluster_.log_of_life(node).find("last append") != std::string::npos;
+  };
+  return {.name = "power failure",
+          .apply =
+              [this, rest] {
+                cluster_.kill_all();
+                for (std::size_t node = 0; node < cluster_.size(); ++node)
+                  lose_unsynced_writes_of(node);
+                for (const std::size_t node : rest) cluster_.start(node);
+              },
+          .heal =
+              [this, off, rest, found_torn_append] {
+                ++power_failures_.count;
+                if (std::ranges::any_of(rest, found_torn_append)) ++power_failures_.torn;
+                for (const std::size_t node : off) cluster_.start(node);
+              },
+          .lasts = false,
+          .survived = true};
+}
+
+void Nemesis::lose_unsynced_writes_of(std::size_t node) {
+  if (options_.store == "faulty") return cluster_.set_store_faults(node, "torn_tail = true\n");
+  // The files decide how many numbers this draws, which must not change the later faults.
+  Prng own = prng_.fork();
+  const Status lost = lose_unsynced_writes(cluster_.disk_of(node) / options_.store, own);
+  if (!lost) cluster_.note(lost.error().message);
 }
 
 Nemesis::Fault Nemesis::pause() {

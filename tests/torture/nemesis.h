@@ -26,6 +26,11 @@ struct FaultRecord {
   std::vector<Clock::duration> after_healed;  ///< Healing to first write.
 };
 
+struct PowerFailures {
+  std::uint64_t count = 0;
+  std::uint64_t torn = 0;  ///< Those after which a node that came back first found a torn append.
+};
+
 class Nemesis {
  public:
   Nemesis(const Options& options, Cluster& cluster, Network& network, Ledger& ledger, Prng prng);
@@ -37,6 +42,7 @@ class Nemesis {
   const std::map<std::string, FaultRecord>& records() const { return records_; }
   /// Faults that were asked for and cannot be had here, and why.
   const std::vector<std::string>& skipped() const { return skipped_; }
+  const PowerFailures& power_failures() const { return power_failures_; }
   const StorageFaults& storage() const { return storage_; }
   const ChangeDriver& changes() const { return changes_; }
 
@@ -59,6 +65,9 @@ class Nemesis {
 
   std::vector<std::size_t> some_nodes(std::size_t at_most);
   Fault kill(const std::vector<std::size_t>& nodes, const std::string& name);
+  Fault crash_all();
+  Fault power_failure();
+  void lose_unsynced_writes_of(std::size_t node);
   Fault pause();
   Fault partition();
   Fault disk();
@@ -81,6 +90,7 @@ class Nemesis {
   std::vector<std::function<Fault()>> classes_;
   std::map<std::string, FaultRecord> records_;
   std::vector<std::string> skipped_;
+  PowerFailures power_failures_;
 };
 
 }  // namespace parley::torture

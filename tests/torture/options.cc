@@ -34,6 +34,7 @@ constexpr Named fault_names[fault_classes_count] = {
     {"black_hole", FaultClass::BlackHole},
     {"bandwidth", FaultClass::Bandwidth},
     {"apply", FaultClass::Apply},
+    {"power_failure", FaultClass::PowerFailure},
 };
 
 std::vector<std::string> names_of_faults() {
@@ -180,7 +181,7 @@ std::string usage() {
          "Runs a replicated key-value store as real processes, injects faults while clients\n"
          "write and read, and then checks the client history.\n"
          "Faults: kill crash_all pause partition disk slow_disk clock bit_rot lost_file\n"
-         "rollback wipe one_way black_hole bandwidth apply (default: all of them).\n"
+         "rollback wipe one_way black_hole bandwidth apply power_failure (default: all of them).\n"
          "With apply, settings change and the store is handed over during the other faults.\n"
          "--handover moves the store through these backends on six nodes, in place of the faults.\n"
          "Exit status: 0 all checks passed, 1 a check failed, 2 usage error, 3 undecided.\n";

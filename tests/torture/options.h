@@ -29,8 +29,10 @@ enum class FaultClass : std::uint8_t {
   BlackHole,  ///< The open connections between nodes lose every packet; new ones work.
   Bandwidth,  ///< The link to one node is slow.
   Apply,      ///< Changes of the deployment run during the other faults.
+  /// All nodes lose their unsynced writes, and a minority stays off.
+  PowerFailure,
 };
-inline constexpr std::size_t fault_classes_count = 15;
+inline constexpr std::size_t fault_classes_count = 16;
 
 std::string name_of(FaultClass one);
 
