@@ -53,7 +53,7 @@ groups:
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="outside_hierarchy"}', labels: { cause: "Not a full member of the hierarchy", remedy: "Check that the Oracle has a quorum and that this node reaches it; see docs/operating/hierarchy-faults.md." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="store_damaged"}', labels: { cause: "The store is damaged", remedy: "The node's log says what the repair waits for. Export the data before any restart." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="revision_refused"}', labels: { cause: "The revision cannot run", remedy: "Give the node what its log asks for, or cancel the change." } }
-      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="disk_full"}', labels: { cause: "Writes are refused for lack of disk space", remedy: "Enlarge the disk, or delete keys or other programs' files. Keep the store's files." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="disk_full"}', labels: { cause: "A disk is full", remedy: "Enlarge the disk, or delete keys or other programs' files. Keep the store's files." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="replicas_differ"}', labels: { cause: "The replicas differ", remedy: "Keep every data directory, and follow docs/operating/comparison.md." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="entries_conflict"}', labels: { cause: "Committed entries contradict a peer's", remedy: "Stop the clients, copy every data directory, and follow \"Conflicting histories\" in docs/operating/recovery.md." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="frozen"}', labels: { cause: "Frozen for an upgrade", remedy: "Finish or undo the upgrade as docs/plugins/changing.md describes." } }
@@ -102,7 +102,7 @@ groups:
         labels: { condition: "versions_differ", effect: warning, cause: "The releases differ", remedy: "Finish the upgrade, one node at a time." }
       - { record: "instance:parley_condition:remedy", expr: '0 * (instance:parley_condition:remedy > 0 unless last_over_time(instance:parley_condition:remedy[20s]))', labels: { leftover: "" } }
 
-      # The conditions without those that another one explains. A full disk is reported by every
+      # The conditions without those that another one explains. A full disk may be reported by every
       # replica. Some critical alerts have no condition, but rule out the verdict "healthy".
       - record: instance:parley_condition:cause
         expr: >-
@@ -507,17 +507,17 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} is short of disk space"
-          description: "Writes will be refused if the data grows. Free or enlarge the disk."
+          description: "The disk will be full if the data grows. Free or enlarge the disk."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleydisklow"
 
-      # The condition disk_full holds on every replica, but this alert names the one without space.
+      # While writes are refused, disk_full holds on every replica. This alert names the full ones.
       - alert: ParleyDiskFull
         expr: parley_disk_full == 1
         for: 1m
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has no disk space for more data"
-          description: "All nodes refuse writes, and serve reads and deletes. Enlarge the disk, or delete keys or other programs' files. Keep the store's files."
+          description: "The node counts as failed, and writes are refused if too few members have room. Enlarge the disk, or delete keys or other programs' files. Keep the store's files."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleydiskfull"
 
       - alert: ParleyDiskSlow

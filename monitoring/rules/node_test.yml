@@ -199,7 +199,7 @@ tests:
           - exp_labels: { severity: warning, job: parley, instance: r2 }
             exp_annotations:
               summary: "r2 is short of disk space"
-              description: "Writes will be refused if the data grows. Free or enlarge the disk."
+              description: "The disk will be full if the data grows. Free or enlarge the disk."
               runbook_url: "/user/runbooks/alerts.html#parleydisklow"
       - eval_time: 11m
         alertname: ParleyDiskFull
@@ -207,7 +207,7 @@ tests:
           - exp_labels: { severity: critical, job: parley, instance: r2 }
             exp_annotations:
               summary: "r2 has no disk space for more data"
-              description: "All nodes refuse writes, and serve reads and deletes. Enlarge the disk, or delete keys or other programs' files. Keep the store's files."
+              description: "The node counts as failed, and writes are refused if too few members have room. Enlarge the disk, or delete keys or other programs' files. Keep the store's files."
               runbook_url: "/user/runbooks/alerts.html#parleydiskfull"
 
   - name: certificates that expire in a year, in ten days, and after eight minutes

@@ -22,7 +22,7 @@ class BackupWriter final : public BackupQueue {
 
  private:
   std::shared_ptr<std::mutex> progress_mutex_ = std::make_shared<std::mutex>();
-  Spooler spooler_{"backup"};
+  Spooler spooler_{"backup", 3s};
 };
 
 }  // namespace parley

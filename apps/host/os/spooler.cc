@@ -45,7 +45,8 @@ struct Spooler::Queue {
   bool is_closed = false;
 };
 
-Spooler::Spooler(const char* name) : queue_(std::make_shared<Queue>()) {
+Spooler::Spooler(const char* name, Duration drain_time)
+    : queue_(std::make_shared<Queue>()), drain_time_(drain_time) {
   // The thread inherits the mask. A closed pipe then fails its write instead of ending the process.
   sigset_t all;
   sigset_t before;
@@ -57,7 +58,7 @@ Spooler::Spooler(const char* name) : queue_(std::make_shared<Queue>()) {
 }
 
 Spooler::~Spooler() {
-  await(drain_time_max);
+  await(drain_time_);
   std::unique_lock lock{queue_->mutex};
   queue_->is_closed = true;
   const bool is_busy = queue_->running_since.has_value();

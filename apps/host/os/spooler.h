@@ -16,12 +16,12 @@ namespace parley {
 class Spooler {
  public:
   /// A job that has run for this long counts as hung.
-  static constexpr Duration hung_after = 2s;
-  static constexpr Duration drain_time_max = 10s;
+  static constexpr Duration hung_after = 3s;
+  static constexpr Duration drain_time_default = 10s;
 
   /// `name` is that of the thread, which takes no signals.
-  explicit Spooler(const char* name);
-  /// Waits for the jobs, but for `drain_time_max` at most. A thread that hangs is left behind.
+  explicit Spooler(const char* name, Duration drain_time = drain_time_default);
+  /// Waits for the jobs, but for `drain_time` at most. A thread that hangs is left behind.
   ~Spooler();
   Spooler(const Spooler&) = delete;
   Spooler& operator=(const Spooler&) = delete;
@@ -37,6 +37,7 @@ class Spooler {
   struct Queue;
 
   std::shared_ptr<Queue> queue_;
+  Duration drain_time_;
   std::thread thread_;
 };
 

@@ -119,7 +119,7 @@ Result<std::unique_ptr<TraceWriter>> TraceWriter::create(const std::filesystem::
 TraceWriter::~TraceWriter() {
   flush();
   spooler_.add(0, [file = file_] { file->close(); });
-  if (!spooler_.await(Spooler::drain_time_max))
+  if (!spooler_.await(Spooler::drain_time_default))
     end(file_->path.string() + ": the disk does not keep up");
   if (file_->failure != 0) end(file_->error);
 }

@@ -51,7 +51,7 @@ class TraceWriter {
   SteadyClock::time_point began_ = SteadyClock::now();
   Bytes buffer_;
   bool has_ended_ = false;
-  Spooler spooler_{"trace"};
+  Spooler spooler_{"trace", 0s};  ///< The writer's destructor waits for it.
 };
 
 }  // namespace parley

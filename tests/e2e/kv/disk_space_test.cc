@@ -61,6 +61,9 @@ class DiskSpaceTest : public KvCluster, public ::testing::WithParamInterface<con
 };
 
 TEST_P(DiskSpaceTest, ASmallDiskIsCompactedThenRefusesWritesAndResumes) {
+  stop("r3");  // Every write needs r2 now.
+  ASSERT_TRUE(shows("r1", "/metrics", "parley_peer_reachable{peer=\"r3\"} 0"));
+  ASSERT_TRUE(resumes());
   EXPECT_EQ(write("RPUSH list", 100).find("NOSPACE"), std::string::npos);
   EXPECT_EQ(write("SET k", 500).find("NOSPACE"), std::string::npos);
   ASSERT_TRUE(resumes());
@@ -80,10 +83,10 @@ TEST_P(DiskSpaceTest, ASmallDiskIsCompactedThenRefusesWritesAndResumes) {
   ASSERT_TRUE(serves("r2"));
   // A restart may free a little space.
   write("RPUSH list", 50);
-  for (const char* node : {"r2", "r3"}) expect_only_reads_and_deletes(node);
+  for (const char* node : {"r1", "r2"}) expect_only_reads_and_deletes(node);
   EXPECT_TRUE(shows("r2", "/metrics", "parley_disk_full 1\n"));
   EXPECT_TRUE(shows("r1", "/status", "Out of space"));
-  EXPECT_EQ(cli("r3", "FLUSHALL").output, "OK\n");
+  EXPECT_EQ(cli("r1", "FLUSHALL").output, "OK\n");
   EXPECT_TRUE(resumes());
 }
 

@@ -2,7 +2,10 @@
 //
 // What a disk can do to a running store, seen from outside: the exit status, the one
 // message, and that nothing acknowledged is lost.
+#include <fcntl.h>
 #include <sys/mount.h>
+#include <sys/stat.h>
+#include <unistd.h>
 
 #include <cerrno>
 #include <cstring>
@@ -71,28 +74,79 @@ std::vector<std::string> messages_in(const std::string& log) {
   return messages;
 }
 
-TEST(StorageTest, AFullDiskStopsWritesUntilItsNodeIsStopped) {
-  ShippedCluster cluster{"kv.toml"};
-  const SmallDisk disk{cluster.data_of("r3")};
-  if (!disk.mounted()) GTEST_SKIP() << "a tmpfs cannot be mounted here: " << disk.why_not();
+bool page_shows(const ShippedCluster& cluster, const std::string& node, const char* path,
+                const std::string& text) {
+  return eventually([&] { return cluster.get(node, path).body.find(text) != std::string::npos; });
+}
+
+std::string leader_of_store(const ShippedCluster& cluster) {
+  const auto status = nlohmann::json::parse(cluster.get("r1", "/status").body, nullptr, false);
+  return status.is_object() ? status["instances"][0].value("leader", "") : "";
+}
+
+TEST(StorageTest, AFullLeaderCountsAsFailedAndCatchesUpWhenSpaceReturns) {
+  ShippedCluster cluster{"kv.toml", with_store("rocksdb")};
+  std::map<std::string, SmallDisk> disks;
+  for (const char* node : {"r1", "r2", "r3"}) {
+    const SmallDisk& disk = disks.try_emplace(node, cluster.data_of(node)).first->second;
+    if (!disk.mounted()) GTEST_SKIP() << "a tmpfs cannot be mounted here: " << disk.why_not();
+  }
   cluster.start_all();
-  Load load{cluster.folder(), cluster.addresses()};
-  ASSERT_TRUE(load.goes_on());
-  const std::string write =
-      "head -c 262144 /dev/zero | redis-cli -u redis://" + cluster.resp("r1") + " -x RPUSH ballast";
+  std::string full;
+  ASSERT_TRUE(eventually([&] { return !(full = leader_of_store(cluster)).empty(); }));
+  const std::string other = full == "r1" ? "r2" : "r1";
+  const auto write = [&](const std::string& node) {
+    return run_shell("head -c 262144 /dev/zero | redis-cli -u redis://" + cluster.resp(node) +
+                     " -x SET ballast")
+        .output;
+  };
   // The node has a reserve, and frees some space later.
   ASSERT_TRUE(eventually([&] {
-    disk.fill();
-    return run_shell(write).output.starts_with("NOSPACE the disk of r3");
+    disks.at(full).fill();
+    return cluster.log_of(full).find("because this node's disk is full") != std::string::npos;
   }));
-  EXPECT_TRUE(messages_in(cluster.log_of("r3")).empty()) << cluster.log_of("r3");
-  cluster.stop("r3");
+  EXPECT_TRUE(eventually([&] { return leader_of_store(cluster) != full; }));
+  EXPECT_TRUE(page_shows(cluster, other, "/status", "The disk is full on " + full));
+  EXPECT_TRUE(page_shows(cluster, other, "/status", "tolerates no failure"));
+  EXPECT_EQ(write(full), "OK\n");
+
+  Load load{cluster.folder(), cluster.addresses()};
+  ASSERT_TRUE(eventually([&] {
+    disks.at(full).fill();
+    EXPECT_EQ(write(other), "OK\n");
+    return cluster.get(full, "/readyz").body == "the store is waiting for disk space\n";
+  }));
   EXPECT_TRUE(load.goes_on());
-  disk.empty();
-  cluster.start("r3");
-  EXPECT_TRUE(cluster.is_ready("r3"));
+  cluster.kill_hard(full);
+  disks.at(full).fill();
+  cluster.start(full);
+  EXPECT_TRUE(page_shows(cluster, full, "/readyz", "the store is waiting for disk space"));
+  disks.at(full).empty();
+  EXPECT_TRUE(cluster.is_ready(full));
   load.finish_and_judge();
+  EXPECT_TRUE(messages_in(cluster.log_of(full)).empty()) << cluster.log_of(full);
   cluster.stop_all();
+}
+
+TEST(StorageTest, ANodeWhoseOutputNobodyReadsStartsServesAndStops) {
+  ShippedCluster cluster{"kv.toml"};
+  const fs::path log = cluster.folder() / "r1.log";
+  ASSERT_EQ(::mkfifo(log.c_str(), 0600), 0);
+  const int pipe = ::open(log.c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC);
+  while (::write(pipe, "x", 1) == 1) {
+  }
+  cluster.start("r1");
+  cluster.start("r2");
+  cluster.start("r3");
+  const bool is_ready = cluster.is_ready("r1");
+  fs::remove(log);  // Nothing else may wait for the pipe.
+  ASSERT_TRUE(is_ready);
+  cluster.stop("r3");
+  EXPECT_TRUE(eventually([&] {
+    return run_shell("redis-cli -u redis://" + cluster.resp("r1") + " SET k v").output == "OK\n";
+  }));
+  cluster.stop_all();
+  ::close(pipe);
 }
 
 TEST(StorageTest, AReadOnlyDirectoryIsRefused) {

@@ -103,6 +103,10 @@ TEST(SummaryTest, AFullDiskIsNotHealthy) {
   full.report->writes_refused_because = "the disk is full on r2";
   EXPECT_EQ(summarized({full}).health, ClusterHealth::Degraded);
   EXPECT_TRUE(summarized({full}).summary.ends_with("Out of space: the disk is full on r2."));
+  full.report->writes_refused_because.clear();
+  full.report->disk_full = true;
+  EXPECT_EQ(summarized({full}).health, ClusterHealth::Degraded);
+  EXPECT_TRUE(summarized({full}).summary.ends_with("The disk is full on r1."));
 }
 
 TEST(SummaryTest, AFullQuotaOrAnExpiredCertificateIsNotHealthy) {

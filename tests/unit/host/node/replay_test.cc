@@ -2,11 +2,13 @@
 #include "apps/lab/replay/replay.h"
 
 #include <gtest/gtest.h>
+#include <sys/resource.h>
 
 #include <fstream>
 #include <sstream>
 
 #include "apps/host/node/driver.h"
+#include "apps/host/os/log.h"
 #include "apps/host/os/workers.h"
 #include "apps/host/storage/trace_writer.h"
 #include "tests/unit/host/node/host_fixture.h"
@@ -89,6 +91,23 @@ TEST_F(RecordedRunTest, ATornLastEventIsTolerated) {
   ASSERT_TRUE(report.ok()) << report.error().message;
   EXPECT_EQ(report.value().steps, 5u);
   EXPECT_TRUE(report.value().torn);
+}
+
+TEST_F(RecordedRunTest, ATraceThatCannotBeWrittenEndsWithATruncatedEvent) {
+  const std::size_t whole = record().size();
+  std::string log;
+  set_log_handler([&](auto /*level*/, auto /*who*/, auto message) { log += message; });
+  rlimit before{};
+  ASSERT_EQ(::getrlimit(RLIMIT_FSIZE, &before), 0);
+  const rlimit small{whole - 40, before.rlim_max};
+  ASSERT_EQ(::setrlimit(RLIMIT_FSIZE, &small), 0);
+  const std::string bytes = record();
+  ::setrlimit(RLIMIT_FSIZE, &before);
+  set_log_handler({});
+  const auto report = replay_of(bytes);
+  ASSERT_TRUE(report.ok()) << report.error().message;
+  EXPECT_TRUE(report.value().torn);
+  EXPECT_TRUE(log.ends_with("; the trace ends here")) << log;
 }
 
 TEST_F(RecordedRunTest, DamageInTheMiddleIsAnError) {
