@@ -130,7 +130,8 @@ void print_limits(std::FILE* to, const StoreReport& report) {
   fmt::print(
       to,
       "  - writes that other members acknowledged without this node, while it was down, cut off\n"
-      "    or behind. If several directories survive, salvage each and compare them.\n");
+      "    or behind. If several directories survive, salvage each, and take the export with the\n"
+      "    highest ballot. Only among those does the latest entry count.\n");
 }
 
 /// The path may also be that of a store, or of one that was set aside.

@@ -97,16 +97,20 @@ Result<SalvagedState> salvage_log(const Recovered& log, const Object& initial,
   const EntryIndex last = replica.log().last();
   if (!committed_only) replica.commit_to(last, effects, [](EntryIndex, const Bytes&) {});
   SalvagedState salvaged{replica.state().clone(), {}};
-  salvaged.notes.push_back(
-      fmt::format("It holds the log up to entry {}. The node knew {} to be committed.",
-                  replica.commit(), quantity(commit, "entry", "entries")));
+  salvaged.notes.push_back(fmt::format(
+      "It holds the log up to entry {}, of ballot {}. The node knew {} to be committed.",
+      replica.commit(), replica.log().position_at(replica.commit()).time,
+      quantity(commit, "entry", "entries")));
   if (last == commit) return salvaged;
-  const std::string entries = fmt::format("entries {} to {}", commit + 1, last);
+  const std::string entries = last == commit + 1
+                                  ? fmt::format("entry {}", last)
+                                  : fmt::format("entries {} to {}", commit + 1, last);
   salvaged.notes.push_back(
-      committed_only ? "It leaves out " + entries + ", which may have been acknowledged."
-                     : "It includes " + entries +
-                           ", which are not known to be committed. They may have been "
-                           "acknowledged, or never committed; --committed-only leaves them out.");
+      committed_only
+          ? "It leaves out " + entries + ", which may have been acknowledged."
+          : "It includes " + entries +
+                ", which the node did not know to be committed. Such an entry may have "
+                "been acknowledged, or never committed; --committed-only leaves it out.");
   return salvaged;
 }
 
