@@ -7,6 +7,7 @@
 #include "apps/control/code/object_codes.h"
 #include "apps/control/code/program_codes.h"
 #include "apps/control/disk_control.h"
+#include "apps/control/recover/cluster_recovery.h"
 #include "apps/control/repair/divergence_guard.h"
 #include "apps/control/repair/history_monitor.h"
 #include "apps/control/repair/lost_logs.h"
@@ -17,6 +18,7 @@
 #include "apps/control/start/first_contact.h"
 #include "apps/control/start/first_document.h"
 #include "apps/control/start/greeter.h"
+#include "apps/control/start/node_start.h"
 #include "apps/control/start/rejoin_watch.h"
 #include "apps/control/status/condition_log.h"
 #include "core/base/assert.h"
@@ -32,12 +34,7 @@ void send_first_document(NodeEnvironment& environment, PrincipalId to, ByteView 
   const auto message = revision::open_registry_frame(greeter, to, environment.self(), frame);
   const auto answer =
       message ? answer_first_document(*message, environment.directory()) : std::nullopt;
-  const auto sealed = answer ? revision::seal_registry_frame(greeter, to, *answer) : std::nullopt;
-  if (!sealed) return;
-  environment.dial({to});
-  if (!environment.is_linked(to)) return;
-  environment.send(to, *sealed);
-  environment.flush();
+  if (answer) revision::send_sealed(environment, to, *answer);
 }
 
 }  // namespace
@@ -47,6 +44,9 @@ NodeControl::NodeControl(NodeEnvironment& environment)
       codes_(std::make_unique<ObjectCodes>(environment)),
       programs_(std::make_unique<ProgramCodes>(environment)),
       losses_(std::make_unique<LostLogs>(environment)),
+      recovery_(
+          environment,
+          [this] { return revisions_ == nullptr ? PrincipalSet{} : revisions_->strangers(); }),
       health_(environment, *this, *losses_,
               [this](InstanceId instance) {
                 return revisions_ != nullptr && revisions_->reconciler().is_starting(instance);
@@ -61,10 +61,11 @@ NodeControl::~NodeControl() = default;
 
 Status NodeControl::prepare(Boot& boot) {
   if (Status noted = record_new_directory(environment_.directory(), boot); !noted) return noted;
-  // The node then tells empty peers that the cluster is not new.
-  if (boot.founding && boot.founding != Founding::Forced && boot.loss == DataLoss::Unbounded &&
-      knows_cluster(environment_.directory()))
-    boot.founding = Founding::Forbidden;
+  recovery_.histories().prepare(boot);
+  const Result<revision::SharedRevision> stored = latest_revision({environment_.directory()});
+  if (boot.founding && stored && *stored != nullptr &&
+      recover::founds_recovered_object(**stored, environment_.self()))
+    boot.founding = Founding::Forced;
   if (Status noted = losses_->prepare(boot); !noted) return noted;
   divergence_->prepare(boot);
   if (Status opened = codes_->open(boot); !opened) return opened;
@@ -97,6 +98,8 @@ Status NodeControl::start() {
   if (!stored) return stored.error();
   revisions_ = std::make_unique<revision::RevisionControl>(environment_, *losses_,
                                                            health_.progress(), std::move(*stored));
+  cluster_recovery_ =
+      std::make_unique<recover::ClusterRecovery>(environment_, health_, *revisions_);
   rejoin_ = std::make_unique<RejoinWatch>(
       environment_, [this] { return is_running() && !unready_because().empty(); });
   return {};
@@ -135,7 +138,8 @@ void NodeControl::on_frame(PrincipalId from, ByteView frame) {
   if (environment_.tables().deployment.revision == 0)
     send_first_document(environment_, from, frame);
   if (losses_->on_frame(from, frame)) return;
-  if (revisions_ == nullptr || !revisions_->on_frame(from, frame))
+  if (revisions_ == nullptr ||
+      (!revisions_->on_frame(from, frame) && !cluster_recovery_->on_frame(from, frame)))
     health_.on_heartbeat(from, frame);
 }
 
@@ -143,7 +147,10 @@ void NodeControl::on_peer_greeted(PrincipalId peer, ByteView extensions) {
   codes_->on_peer_greeted(peer, extensions);
   Reader rest{after_codes(extensions)};
   const ByteView logs = rest.bytes();
-  if (revisions_ != nullptr) revisions_->on_peer_greeted(peer, rest.rest());
+  if (revisions_ != nullptr) {
+    revisions_->on_peer_greeted(peer, rest.rest());
+    cluster_recovery_->on_peer_greeted();
+  }
   const bool is_foreign = revisions_ != nullptr && revisions_->objection(peer) != nullptr;
   losses_->on_peer_greeted(peer, is_foreign ? ByteView{} : logs);
 }
@@ -200,6 +207,7 @@ Conditions NodeControl::conditions(std::optional<InstanceId> only) {
   if (std::string reason = environment_.storage().waiting_reason(); !reason.empty())
     reported.push_back({ConditionKind::StoreWaiting, "", std::move(reason)});
   recovery_.report(only, reported);
+  if (cluster_recovery_ != nullptr) cluster_recovery_->report(only, reported);
   health_.report(only, reported);
   if (std::string conflict =
           reported.empty() || revisions_ == nullptr ? "" : revisions_->conflict();

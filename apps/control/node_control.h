@@ -22,6 +22,9 @@ class ProgramCodes;
 class RejoinWatch;
 class StatusReporter;
 class StoreChecks;
+namespace recover {
+class ClusterRecovery;
+}  // namespace recover
 namespace revision {
 class RevisionControl;
 }  // namespace revision
@@ -79,13 +82,15 @@ class NodeControl final : public PeerFilter {
   /// Both are null before the start. The second stays so if the node follows no revisions.
   DiskControl* disk() { return disk_.get(); }
   revision::RevisionControl* revisions() { return revisions_.get(); }
+  /// Null whenever `revisions` is.
+  recover::ClusterRecovery* cluster_recovery() { return cluster_recovery_.get(); }
 
  private:
   NodeEnvironment& environment_;
   std::unique_ptr<ObjectCodes> codes_;
   std::unique_ptr<ProgramCodes> programs_;
   std::unique_ptr<LostLogs> losses_;
-  RecoveryMonitor recovery_{environment_};
+  RecoveryMonitor recovery_;
   NodeHealth health_;
   LeaderTransfers transfers_{environment_, health_};
   std::unique_ptr<DivergenceGuard> divergence_;
@@ -95,6 +100,7 @@ class NodeControl final : public PeerFilter {
   std::unique_ptr<ConditionLog> condition_log_;
   std::unique_ptr<DiskControl> disk_;
   std::unique_ptr<revision::RevisionControl> revisions_;
+  std::unique_ptr<recover::ClusterRecovery> cluster_recovery_;
   std::unique_ptr<RejoinWatch> rejoin_;
   std::optional<Duration> stop_began_;
   bool is_reloading_ = false;

@@ -14,6 +14,15 @@ const Tables& NodeEnvironment::tables() const {
   return service_.tables();
 }
 
+void NodeEnvironment::suspend_objects(std::string_view reason) const {
+  driver().post([this, why = std::string{reason}] {
+    for (const ObjectEntry& object : tables().deployment.objects) {
+      if (object.hosts().contains(self()))
+        driver().request(object.instance, port_suspend, view_of(why), 1s, [](const auto&) {});
+    }
+  });
+}
+
 std::string NodeEnvironment::name(PrincipalId node) const {
   return member_name(tables(), node);
 }

@@ -59,6 +59,8 @@ class NodeEnvironment : public virtual ControlLog {
   Duration now() const { return driver().now(); }
   std::string name(PrincipalId node) const;
   std::string names(const PrincipalSet& nodes) const;
+  /// Takes the node's objects out of service until its next start.
+  void suspend_objects(std::string_view reason) const;
 
   virtual Greeter& greeter() = 0;
   /// Repeats the hellos with all peers.

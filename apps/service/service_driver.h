@@ -77,6 +77,7 @@ enum class ServiceMutation : std::uint8_t {
   KillStaysLocal,
   UnblockStaysLocal,
   PauseStaysLocal,
+  RecoversLongestLog,  ///< `parley recover` ignores ballots. A test of that command finds it.
   AnyReplicaVetoes,
 };
 

@@ -44,7 +44,7 @@ groups:
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="no_data"}', labels: { cause: "No data", remedy: "If the cluster has run before, first check that every node's disk is mounted, and start the nodes that have data. If it is new, follow the stated reason." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="suspended"}', labels: { cause: "Suspended", remedy: "Keep the node's directory, and follow the stated reason and the node's log." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="unconfirmed"}', labels: { cause: "Waiting for peers to confirm the data", remedy: "Start the other members, or repair the network." } }
-      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="recovering"}', labels: { cause: "Recovering lost data", remedy: "Start all members, and stop none until the node has recovered. If a majority has lost its data, recovery cannot finish; see docs/runbooks/backup-restore.md." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="recovering"}', labels: { cause: "Recovering lost data", remedy: "Start all members, and stop none until the node has recovered. If a majority has lost its data, run parley recover; see docs/runbooks/backup-restore.md." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="data_lost"}', labels: { cause: "Lost data cannot be restored", remedy: "Keep the node's directory, and follow the steps in its log." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="disk_stalled"}', labels: { cause: "The disk has stalled", remedy: "Check the disk, and move other load away from it." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="no_quorum"}', labels: { cause: "No quorum", remedy: "Start the members that are down, or repair the network. A member that runs states its own reason." } }
@@ -56,12 +56,13 @@ groups:
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="disk_full"}', labels: { cause: "A disk is full", remedy: "Enlarge the disk, or delete keys or other programs' files. Keep the store's files." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="replicas_differ"}', labels: { cause: "The replicas differ", remedy: "Keep every data directory, and follow docs/operating/comparison.md." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="entries_conflict"}', labels: { cause: "Committed entries contradict a peer's", remedy: "Stop the clients, copy every data directory, and follow \"Conflicting histories\" in docs/operating/recovery.md." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="other_history"}', labels: { cause: "A peer holds another history", remedy: "Two stores exist, and the one that serves may be the wrong one. Delete nothing, and follow \"Two histories\" in docs/operating/histories.md." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="frozen"}', labels: { cause: "Frozen for an upgrade", remedy: "Finish or undo the upgrade as docs/plugins/changing.md describes." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="certificate_expired"}', labels: { cause: "A certificate has expired", remedy: "Renew the certificate, and reload the node." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="certificate_expiring"}', labels: { cause: "A certificate has less than 21 days left", remedy: "Renew the certificate, and reload the node." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="quota_full"}', labels: { cause: "Writes are refused at the memory quota", remedy: "Delete keys, or raise [resp] memory_quota." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="quota_near"}', labels: { cause: "Over 90 percent of the memory quota is used", remedy: "Delete keys, or raise [resp] memory_quota." } }
-      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="member_missing"}', labels: { cause: "A member is missing", remedy: "Bring the missing member back before you stop another. If it runs, follow its own reason. Replace it only if its disk is lost. If a change was abandoned, apply the file again." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="member_missing"}', labels: { cause: "A member is missing", remedy: "Bring the missing member back before you stop another. If it runs, see why it is not ready. Replace it only if its disk is lost. If a change was abandoned, apply the file again." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="change_unfinished"}', labels: { cause: "A change is unfinished", remedy: "While the change runs, keep every node running. If it was abandoned, apply a corrected file." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="snapshots_differ"}', labels: { cause: "The snapshots differ", remedy: "Check that the plugin is deterministic; see docs/operating/comparison.md." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="backup_late"}', labels: { cause: "The backup is overdue", remedy: "Check the backup's disk and the node's log." } }
@@ -267,7 +268,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.exported_instance }} has too few available members"
-          description: "Bring the missing member back before you stop another. If it runs, follow its own reason. Replace it only if its disk is lost. If a change was abandoned, apply the file again."
+          description: "Bring the missing member back before you stop another. If it runs, see why it is not ready. Replace it only if its disk is lost. If a change was abandoned, apply the file again."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleytoofewmembers"
 
       - alert: ParleyFrequentElections
@@ -286,7 +287,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.instance }} lost data of {{ $labels.exported_instance }} and is recovering"
-          description: "It does not vote yet. Start all members, and stop none until the node has recovered. If a majority has lost its data, recovery cannot finish; see docs/runbooks/backup-restore.md."
+          description: "It does not vote yet. Start all members, and stop none until the node has recovered. If a majority has lost its data, run parley recover; see docs/runbooks/backup-restore.md."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleynoderecovering"
 
       - alert: ParleyStoreFault

@@ -34,7 +34,7 @@ constexpr ConditionRule rules_by_kind[] = {
     // The node is restoring lost data from its peers. The reason contains `recovering`.
     {ConditionKind::Recovering, "recovering", ConditionEffect::Unready,
      "Start all members, and stop none until the node has recovered. If a majority has lost its "
-     "data, recovery cannot finish; see docs/runbooks/backup-restore.md."},
+     "data, run parley recover; see docs/runbooks/backup-restore.md."},
     // The node has lost data that it cannot restore. The reason contains `this node lost data`.
     {ConditionKind::DataLost, "data_lost", ConditionEffect::Unready,
      "Keep the node's directory, and follow the steps in its log."},
@@ -87,6 +87,10 @@ constexpr ConditionRule rules_by_kind[] = {
     {ConditionKind::EntriesConflict, "entries_conflict", ConditionEffect::Degraded,
      "Stop the clients, copy every data directory, and follow \"Conflicting histories\" in "
      "docs/operating/recovery.md."},
+    // A running peer holds another history than this node, for example after a second founding.
+    {ConditionKind::OtherHistory, "other_history", ConditionEffect::Degraded,
+     "Two stores exist, and the one that serves may be the wrong one. Delete nothing, and follow "
+     "\"Two histories\" in docs/operating/histories.md."},
     // An object is frozen for an upgrade of its code, and refuses writes.
     {ConditionKind::Frozen, "frozen", ConditionEffect::Degraded,
      "Finish or undo the upgrade as docs/plugins/changing.md describes."},
@@ -107,7 +111,7 @@ constexpr ConditionRule rules_by_kind[] = {
     // An object has fewer members than it should, or an apply has not added one yet. A standby that
     // has taken a failed member's place counts as a member.
     {ConditionKind::MemberMissing, "member_missing", ConditionEffect::Degraded,
-     "Bring the missing member back before you stop another. If it runs, follow its own reason. "
+     "Bring the missing member back before you stop another. If it runs, see why it is not ready. "
      "Replace it only if its disk is lost. If a change was abandoned, apply the file again."},
     // An apply is running or was abandoned, or the file that the nodes follow with `parley run
     // --follow` is not in effect.

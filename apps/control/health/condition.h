@@ -35,6 +35,7 @@ enum class ConditionKind : std::uint8_t {
   DiskFull,
   ReplicasDiffer,
   EntriesConflict,
+  OtherHistory,
   Frozen,
   CertificateExpired,
   QuotaFull,

@@ -4,6 +4,7 @@
 #include <fmt/core.h>
 
 #include "apps/control/start/first_contact.h"
+#include "apps/control/start/node_start.h"
 #include "apps/service/coverage_mark.h"
 #include "core/kernel/recovery/history_exchange.h"
 
@@ -39,7 +40,30 @@ std::uint64_t history_id_on(const Node& node, InstanceId instance) {
   return has_id ? history->state().id : 0;
 }
 
+void HistoryMonitor::prepare(Boot& boot) {
+  provisional_.prepare(boot);
+  if (!boot.founding || boot.founding == Founding::Forced) return;
+  const FilePath directory = environment_.directory();
+  const bool is_known = knows_cluster(directory);
+  const Deployment& deployment = environment_.tables().deployment;
+  if (!is_known && deployment.revision == 0)
+    data_beside_ = data_beside(directory, deployment, environment_.self());
+  // With damaged storage, the node also tells empty peers that the cluster is not new.
+  if (!data_beside_.empty() || (is_known && boot.loss == DataLoss::Unbounded))
+    boot.founding = Founding::Forbidden;
+}
+
+PrincipalSet HistoryMonitor::foreign_peers() const {
+  PrincipalSet running;
+  (foreign_peers_of(node_) | strangers_()).for_each([&](PrincipalId peer) {
+    if (environment_.is_linked(peer)) running.insert(peer);
+  });
+  return running;
+}
+
 bool HistoryMonitor::is_excluded(InstanceId instance) const {
+  if (!provisional_.rivals().empty())
+    return environment_.tables().deployment.object(instance) != nullptr;
   const histories::ObjectHistory* history = history_on(node_, instance);
   const PrincipalSet foreign = foreign_peers_of(node_) & node_.tables().instance(instance)->hosts;
   if (history == nullptr || foreign.empty()) return false;
@@ -68,9 +92,14 @@ std::string HistoryMonitor::waiting_reason(const InstanceRoute& route) const {
         environment_.names(history.knowing_history()));
   }
   if (history.founding() == Founding::Forbidden) {
-    return "this node has no data, and is waiting for peers that have, because [deployment] "
-           "allow_founding = false forbids a new cluster. If the object is new, start its hosts "
-           "once without that key";
+    std::string why = founding_forbidden_because(environment_.tables().deployment);
+    if (!data_beside_.empty()) {
+      why = data_beside_.string() +
+            " holds data of this deployment. Start that node, or correct "
+            "this one's name. To begin a new cluster, rename that directory";
+    }
+    return "this node has no data, and is waiting for peers that have" +
+           (why.empty() ? "" : ", because " + why);
   }
   const PrincipalSet& founders = history.founders();
   const PrincipalSet silent = founders - history.answered();
@@ -82,7 +111,7 @@ std::string HistoryMonitor::waiting_reason(const InstanceRoute& route) const {
       "this node has no data, and is waiting for peers to confirm that the cluster is new. It "
       "needs answers from {} of {} nodes, and has none from {}. Start them{}",
       needed, founders.size(), environment_.names(silent),
-      founders == route.membership->members
+      needed == majority(founders.size()) && founders == route.membership->members
           ? ""
           : ". If the cluster has never run, `parley run --force-founding` lets a majority of the "
             "initial members found it");
@@ -90,13 +119,12 @@ std::string HistoryMonitor::waiting_reason(const InstanceRoute& route) const {
 
 std::string HistoryMonitor::obstacle_of(const InstanceRoute& route) const {
   const histories::ObjectHistory* history = history_on(node_, route.id);
+  if (is_excluded(route.id) && !provisional_.rivals().empty())
+    return "object " + route.name + ": " + provisional_.obstacle();
   if (is_excluded(route.id)) {
     return fmt::format(
         "object {}: this node's data belongs to another history than that of {}. The node keeps it "
-        "and does not serve. Stop the side that is wrong, save its data with `parley objects "
-        "salvage`, rename its directory and keep it, and then put the right directory back or "
-        "start the node empty; see "
-        "docs/operating/histories.md",
+        "and does not serve; see \"Two histories\" in docs/operating/histories.md",
         route.name, environment_.names(foreign_peers_of(node_) & route.hosts));
   }
   const bool waits = history != nullptr && node_.suspension(route.id) == nullptr &&
@@ -125,6 +153,7 @@ void HistoryMonitor::poll() {
                      environment_.name(peer) +
                          " holds data of another history, so this node exchanges nothing with it");
   });
+  provisional_.review(foreign | strangers_());
   const Duration now = environment_.now();
   for (const InstanceRoute& route : node_.tables().instances) {
     // The next poll repeats a write that has failed.

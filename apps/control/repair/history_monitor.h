@@ -9,6 +9,7 @@
 
 #include "apps/control/health/condition.h"
 #include "apps/control/node_environment.h"
+#include "apps/control/repair/provisional_store.h"
 
 namespace parley {
 
@@ -28,7 +29,15 @@ std::uint64_t history_id_on(const Node& node, InstanceId instance);
 class HistoryMonitor {
  public:
   /// `environment` outlives the monitor.
-  explicit HistoryMonitor(NodeEnvironment& environment) : environment_(environment) {}
+  /// `strangers` are the peers of other clusters that the kernel never hears.
+  HistoryMonitor(NodeEnvironment& environment, std::function<PrincipalSet()> strangers)
+      : environment_(environment), strangers_(std::move(strangers)) {}
+
+  /// Forbids a founding if the node has a sign that the cluster is not new.
+  void prepare(Boot& boot);
+  /// The running peers that hold another history.
+  PrincipalSet foreign_peers() const;
+  PrincipalSet absent_founders() const { return provisional_.absent_founders(); }
 
   /// Logs what has changed.
   void poll();
@@ -50,6 +59,9 @@ class HistoryMonitor {
 
   NodeEnvironment& environment_;
   const Node& node_ = environment_.kernel();
+  std::function<PrincipalSet()> strangers_;
+  ProvisionalStore provisional_{environment_};
+  FilePath data_beside_;  ///< Empty unless it forbids a founding.
   std::map<InstanceId, Logged> logged_;
   PrincipalSet logged_foreign_;
   bool is_cluster_recorded_ = false;

@@ -29,8 +29,11 @@ const char* describe_finding(recovery::Finding finding) {
 
 }  // namespace
 
-RecoveryMonitor::RecoveryMonitor(NodeEnvironment& environment)
-    : environment_(environment), timer_(environment.driver().make_timer([this] { poll(); })) {}
+RecoveryMonitor::RecoveryMonitor(NodeEnvironment& environment,
+                                 std::function<PrincipalSet()> strangers)
+    : environment_(environment),
+      histories_(environment, std::move(strangers)),
+      timer_(environment.driver().make_timer([this] { poll(); })) {}
 
 void RecoveryMonitor::flush() {
   if (kernel_.recovery_guard() == nullptr) return;
@@ -62,6 +65,11 @@ void RecoveryMonitor::poll() {
   if (loss && loss->reporter && !std::exchange(rolled_back_, true)) {
     environment_.mark(CoverageMark::RollbackDetected);
     environment_.log(LogLevel::Warning, describe_loss(*loss));
+  }
+  if (guard->has_dismissed_torn_append() && !std::exchange(has_dismissed_, true)) {
+    environment_.mark(CoverageMark::TornAppendDismissed);
+    environment_.log(LogLevel::Info,
+                     "no peer that answers knows of the torn append, so it counts as never synced");
   }
   for (const InstanceRoute& route : tables_.instances) {
     if (route.hosts.contains(self_) && !guard->has_lost(route.id)) watch_instance(route);
@@ -111,11 +119,10 @@ void RecoveryMonitor::watch_instance(const InstanceRoute& route) {
   episode->second.remind_after *= 2;
   environment_.log(
       LogLevel::Warning,
-      fmt::format(
-          "object {}: still recovering after {:.0f} s. Recovery needs an intact "
-          "majority without this node, or answers from all other members. If all of "
-          "them run, or cannot return, too many have lost data; see `parley objects salvage`",
-          route.name, took.count()));
+      fmt::format("object {}: still recovering after {:.0f} s. Recovery needs an intact "
+                  "majority without this node, or answers from all other members. If all of "
+                  "them run, or cannot return, too many have lost data; see `parley recover`",
+                  route.name, took.count()));
 }
 
 void RecoveryMonitor::watch_peers(const RecoveryGuard& guard) {

@@ -14,8 +14,11 @@ namespace parley {
 
 class RecoveryMonitor {
  public:
-  /// `environment` outlives the monitor.
-  explicit RecoveryMonitor(NodeEnvironment& environment);
+  /// `environment` outlives the monitor. `strangers` is for the HistoryMonitor.
+  RecoveryMonitor(NodeEnvironment& environment, std::function<PrincipalSet()> strangers);
+
+  HistoryMonitor& histories() { return histories_; }
+  const HistoryMonitor& histories() const { return histories_; }
 
   /// After the node's boot, and after each reload.
   void start() { poll(); }
@@ -50,7 +53,8 @@ class RecoveryMonitor {
   std::map<InstanceId, Duration> suspected_since_;
   std::set<InstanceId> conflicts_;
   bool rolled_back_ = false;
-  HistoryMonitor histories_{environment_};
+  bool has_dismissed_ = false;
+  HistoryMonitor histories_;
   std::unique_ptr<ServiceDriver::Timer> timer_;
 };
 

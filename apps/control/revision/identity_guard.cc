@@ -2,6 +2,7 @@
 #include "apps/control/revision/identity_guard.h"
 
 #include "apps/control/repair/history_monitor.h"
+#include "apps/control/revision/electorate.h"
 #include "apps/service/coverage_mark.h"
 #include "core/kernel/recovery/guard.h"
 #include "core/kernel/recovery/history_exchange.h"
@@ -22,11 +23,21 @@ bool IdentityGuard::refresh(const Revision* revision) {
       guard != nullptr && (!histories_.empty() || guard->lineage().confirmed.number > 0);
   ClusterIdentity current =
       identity_of(revision, histories_, has_data ? guard->lineage().identity : 0);
-  if (current == own_) return false;
+  const Generation generation = revision == nullptr ? Generation{} : revision->generation();
+  if (std::exchange(generation_, generation) == generation && current == own_) return false;
   own_ = std::move(current);
   doubted_.clear();
   for (const auto& [peer, claimed] : claims_) judge(peer);
   return true;
+}
+
+Bytes IdentityGuard::claim() const {
+  Bytes bytes = encode_fields(own_);
+  if (generation_.number == 0) return bytes;
+  Writer out{bytes};
+  out.varint(generation_.number);
+  out.varint(generation_.id);
+  return bytes;
 }
 
 bool IdentityGuard::is_vouched_for() const {
@@ -47,6 +58,40 @@ bool IdentityGuard::is_vouched_for() const {
   return (is_confirmed || !is_guarded) && !guard.has_unrepaired_loss();
 }
 
+void IdentityGuard::on_greeted(PrincipalId peer, const std::optional<ClusterIdentity>& claimed,
+                               const Generation& generation) {
+  generations_[peer] = generation;
+  on_claim(peer, claimed);
+}
+
+Generation IdentityGuard::generation_of(PrincipalId peer) const {
+  const auto found = generations_.find(peer);
+  return found == generations_.end() ? generation_ : found->second;
+}
+
+/// Whether the peer is of another generation of this cluster, so that one of the two will yield.
+bool IdentityGuard::is_kin(PrincipalId peer) const {
+  return has_claimed(peer) && generation_of(peer).number != generation_.number &&
+         compare_ids(own_.known, claims_.at(peer).known) != Kinship::Other;
+}
+
+PrincipalSet IdentityGuard::of_later_generation() const {
+  PrincipalSet peers;
+  for (const auto& [peer, generation] : generations_) {
+    if (generation.number > generation_.number && is_kin(peer)) peers.insert(peer);
+  }
+  return peers.empty() ? peers
+                       : peers & electorate_of(environment_.tables().deployment, {}).trusted;
+}
+
+PrincipalSet IdentityGuard::strangers() const {
+  PrincipalSet peers;
+  for (const auto& [peer, reason] : isolated_) {
+    if (!is_kin(peer)) peers.insert(peer);
+  }
+  return peers;
+}
+
 void IdentityGuard::on_claim(PrincipalId peer, const std::optional<ClusterIdentity>& claimed) {
   claims_.erase(peer);
   if (claimed) claims_[peer] = *claimed;
@@ -59,6 +104,7 @@ bool IdentityGuard::is_foreign(PrincipalId peer) const {
     const auto* const exchange = histories::HistoryExchange::of(environment_.kernel());
     return exchange != nullptr && exchange->foreign_peers().contains(peer);
   }
+  if (generation_of(peer) != generation_) return true;
   const ClusterIdentity& theirs = claim->second;
   if (const Kinship found = compare_ids(own_.known, theirs.known); found != Kinship::Unknown)
     return found == Kinship::Other;
@@ -75,6 +121,8 @@ const recovery::PeerMemory* IdentityGuard::memory_of(PrincipalId peer) const {
 }
 
 bool IdentityGuard::accepts(const Revision& offered, const Revision* current, PrincipalId peer) {
+  // Only a start can enter another generation (apps/control/recover/generation.h).
+  if (offered.generation() != generation_) return false;
   const Kinship kinship = compare_ids(own_.known, offered.histories.value_or(HistoryIds{}));
   const auto deletes_unexpectedly = [&](InstanceId id) {
     return histories_.contains(id) &&
@@ -95,25 +143,28 @@ bool IdentityGuard::accepts(const Revision& offered, const Revision* current, Pr
 }
 
 std::string IdentityGuard::conflict() const {
-  PrincipalSet strangers = doubted_;
-  for (const auto& [peer, claimed] : claims_) {
-    if (isolated_.contains(peer)) strangers.insert(peer);
-    if (!strangers.contains(peer)) return {};
-  }
-  if (strangers.empty()) return {};
-  return "this node's data does not belong to the cluster of " + environment_.names(strangers) +
+  const PrincipalSet others = doubted_ | strangers();
+  const auto is_other = [&](const auto& claim) { return others.contains(claim.first); };
+  if (others.empty() || !std::ranges::all_of(claims_, is_other)) return {};
+  return "this node's data does not belong to the cluster of " + environment_.names(others) +
          ", or is too old to show that it does. The node keeps it; see docs/operating/histories.md";
 }
 
 void IdentityGuard::judge(PrincipalId peer) {
+  // The kernel tells two histories of one instance apart, unless a recovery has numbered it anew.
   if (!has_claimed(peer) || !is_foreign(peer) ||
-      compare_ids(own_.hosted, claims_.at(peer).hosted) == Kinship::Other) {
+      (generation_of(peer) == generation_ &&
+       compare_ids(own_.hosted, claims_.at(peer).hosted) == Kinship::Other)) {
     isolated_.erase(peer);
+    return;
+  }
+  if (is_kin(peer)) {
+    isolated_[peer] = "`parley recover` has run, and not every node has restarted since";
     return;
   }
   const std::string reason =
       environment_.name(peer) + " and this node have the data of different clusters";
-  if (!isolated_.emplace(peer, reason).second) return;
+  if (std::exchange(isolated_[peer], reason) == reason) return;
   environment_.mark(CoverageMark::OtherClusterMet);
   environment_.log(
       LogLevel::Warning,

@@ -17,15 +17,24 @@ class IdentityGuard {
   /// Takes in the node's current histories. `revision` may be null. True if `own` has changed.
   bool refresh(const Revision* revision);
   const ClusterIdentity& own() const { return own_; }
+  /// For hellos: `own`, followed by the generation if there has been a recovery.
+  Bytes claim() const;
   /// Of the durable objects that the node hosts.
   const HistoryIds& histories() const { return histories_; }
   /// As in Abstention::review.
   bool is_vouched_for() const;
 
+  /// From the peer's hello.
+  void on_greeted(PrincipalId peer, const std::optional<ClusterIdentity>& claimed,
+                  const Generation& generation);
   /// From the peer's hello or report. Nullopt: it runs release 0.3.0.
   void on_claim(PrincipalId peer, const std::optional<ClusterIdentity>& claimed);
   bool has_claimed(PrincipalId peer) const { return claims_.contains(peer); }
   bool is_foreign(PrincipalId peer) const;
+  /// The trusted peers in whose generation `parley recover` has replaced this node's data.
+  PrincipalSet of_later_generation() const;
+  /// The peers that run with the data of another cluster, or of another recovery of this one.
+  PrincipalSet strangers() const;
   /// Whether the node may store or vote for a revision from this peer. One that deletes a log needs
   /// evidence that it is this cluster's. `current` may be null.
   bool accepts(const Revision& offered, const Revision* current, PrincipalId peer);
@@ -41,11 +50,15 @@ class IdentityGuard {
 
  private:
   const recovery::PeerMemory* memory_of(PrincipalId peer) const;
+  Generation generation_of(PrincipalId peer) const;
+  bool is_kin(PrincipalId peer) const;
   void judge(PrincipalId peer);
 
   NodeEnvironment& environment_;
   ClusterIdentity own_;
+  Generation generation_;
   HistoryIds histories_;
+  std::map<PrincipalId, Generation> generations_;
   std::map<PrincipalId, ClusterIdentity> claims_;
   std::map<PrincipalId, std::string> isolated_;
   PrincipalSet doubted_;  ///< Their last revision was not accepted.

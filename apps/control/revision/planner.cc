@@ -54,7 +54,8 @@ class Planner {
              .voters = current_.version == 0 ? survey_.voters : current_.voters,
              .histories = current_.histories,
              .safeguards = current_.safeguards.value_or(Safeguards{}),
-             .applied = current_.applied};
+             .applied = current_.applied,
+             .recovery = current_.recovery};
     plan_nodes();
     pins_builds_ = can_record_safeguards(next_, survey_);
     discard_kept_copies();
@@ -203,6 +204,8 @@ class Planner {
   void plan_object(const ObjectEntry& object, bool is_proposal) {
     const ObjectEntry* const before = running_.deployment.object(id_of(object.name));
     if (before == nullptr) return start_object(object);
+    if (is_proposal && next_.recovery && next_.recovery->returning.contains(before->object_id()))
+      next_.recovery->returning.at(before->object_id()) &= object.membership.members;
     const DefinedObject was{*before, *before->plugins};
     const DefinedObject now{object, *wanted_.catalogue};
     const std::string obstacle =

@@ -30,6 +30,8 @@ class ReconcilerHost {
   virtual LocalFacts local_facts() { return {}; }
   /// As StepRunner::UpgradeCheck.
   virtual std::string awaited_after_upgrade(Duration /*since_adoption*/) { return {}; }
+  /// As StepRunner::Restore.
+  virtual PeerTable::Verdict restore(const Revision& /*revision*/) { return {}; }
   /// It is up to date. Null if the node does not guard its revision.
   virtual IdentityGuard* identity() = 0;
   /// Called when a new version has been stored.

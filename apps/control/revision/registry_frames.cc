@@ -2,6 +2,7 @@
 #include "apps/control/revision/registry_frames.h"
 
 #include "apps/control/health/heartbeat.h"
+#include "apps/control/node_environment.h"
 #include "core/base/codec.h"
 
 namespace parley::revision {
@@ -18,6 +19,15 @@ std::optional<Frame> seal_registry_frame(const Greeter& greeter, PrincipalId to,
   std::optional<SharedBytes> evidence = greeter.seal(to, body);
   if (!evidence) return std::nullopt;
   return Frame{.body = std::move(body), .evidence = *std::move(evidence)};
+}
+
+void send_sealed(NodeEnvironment& environment, PrincipalId to, ByteView message, SealedKind kind) {
+  const std::optional<Frame> frame = seal_registry_frame(environment.greeter(), to, message, kind);
+  if (!frame) return;
+  environment.dial({to});
+  if (!environment.is_linked(to)) return;
+  environment.send(to, *frame);
+  environment.flush();
 }
 
 std::optional<ByteView> open_registry_frame(const Greeter& greeter, PrincipalId from,

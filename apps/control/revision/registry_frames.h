@@ -8,14 +8,21 @@
 
 #include "apps/control/start/greeter.h"
 
+namespace parley {
+class NodeEnvironment;
+}  // namespace parley
+
 namespace parley::revision {
 
-/// The marks of LogWitness travel in the same way.
-enum class SealedKind : std::uint8_t { Registry = 8, LogMarks = 9 };
+/// The marks of LogWitness and the messages of `parley recover` travel in the same way.
+enum class SealedKind : std::uint8_t { Registry = 8, LogMarks = 9, Recovery = 10 };
 
 /// Nullopt: no rule of authentication covers the pair.
 std::optional<Frame> seal_registry_frame(const Greeter& greeter, PrincipalId to, ByteView message,
                                          SealedKind kind = SealedKind::Registry);
+/// Seals the message and sends it at once. It is lost if no link is open yet.
+void send_sealed(NodeEnvironment& environment, PrincipalId to, ByteView message,
+                 SealedKind kind = SealedKind::Registry);
 /// The message, if the frame is one of these, is meant for `self` and is authentic.
 std::optional<ByteView> open_registry_frame(const Greeter& greeter, PrincipalId from,
                                             PrincipalId self, ByteView frame,

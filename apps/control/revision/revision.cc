@@ -32,10 +32,15 @@ auto fields_of(MaybeConst<CodeRollout> auto& c) {
   return std::tie(c.behind, c.instances, c.plugins);
 }
 
+auto fields_of(MaybeConst<ForcedRecovery> auto& f) {
+  return std::tie(f.generation.number, f.generation.id, f.first_instance, f.returning);
+}
+
 auto fields_of(MaybeConst<Revision> auto& r) {
   return std::tie(r.number, r.version, r.origin_digest, r.documents, r.nodes, r.instances,
                   r.deleted, r.reserved_through, r.voters, r.excused, r.steps, r.steps_done,
-                  r.is_cancelling, r.failure, r.histories, r.safeguards, r.applied, r.rollout);
+                  r.is_cancelling, r.failure, r.histories, r.safeguards, r.applied, r.rollout,
+                  r.recovery);
 }
 
 namespace {
@@ -50,6 +55,7 @@ bool can_perform(const Revision& revision, const PlanStep& step) {
       return revision.rollout && step.nodes.size() == 1;
     case StepKind::AddMember:
     case StepKind::RemoveMember:
+    case StepKind::Restore:
       return instance != nullptr && step.nodes.size() == 1;
     case StepKind::Handover:
       return instance != nullptr && revision.instance(instance->predecessor) != nullptr;
@@ -102,8 +108,15 @@ bool Revision::withholds_release() const {
          std::ranges::count(safeguards->withheld, step()->instance) > 0;
 }
 
+PrincipalSet Revision::returning_to(InstanceId object) const {
+  const InstanceRecord* const record = instance(object);
+  if (!recovery || record == nullptr || record->stage != InstanceStage::Current) return {};
+  const auto found = recovery->returning.find(record->first_id());
+  return found == recovery->returning.end() ? PrincipalSet{} : found->second & present();
+}
+
 bool Revision::is_abandonable() const {
-  if (step() == nullptr || step()->kind == StepKind::Retire) return false;
+  if (step() == nullptr || step()->kind == StepKind::Retire || is_restoring()) return false;
   return step()->kind != StepKind::Handover || withholds_release();
 }
 
@@ -226,6 +239,8 @@ Revision after_step(Revision revision) {
     case StepKind::Upgrade:
       revision.rollout->behind.erase(step.nodes.members().front());
       break;
+    case StepKind::Restore:
+      break;
   }
   if (revision.step() == nullptr) conclude_change(revision);
   return revision;
@@ -258,6 +273,12 @@ Revision after_authorization(Revision revision) {
 
 /// A decoder tells the optional fields apart by their position, so none may follow a missing one.
 Bytes encode_revision(const Revision& revision) {
+  if (revision.recovery && !revision.rollout) {
+    PARLEY_ASSERT(revision.histories.has_value());
+    Revision filled = revision;
+    filled.rollout.emplace();
+    return encode_revision(filled);
+  }
   const bool needs_applied = revision.applied || revision.rollout;
   if (revision.applied.has_value() == needs_applied &&
       (revision.safeguards ? revision.histories.has_value() : !needs_applied))
@@ -285,6 +306,10 @@ std::optional<Document> decode_document(ByteView bytes) {
 std::optional<Revision> decode_revision(ByteView bytes) {
   if (bytes.size() > revision_size_max) return std::nullopt;
   std::optional<Revision> revision = decode_fields<Revision>(bytes);
+  // An empty rollout only holds the place in front of `recovery`.
+  if (revision && revision->recovery && revision->rollout->behind.empty() &&
+      revision->rollout->instances.empty() && revision->rollout->plugins.empty())
+    revision->rollout.reset();
   if (revision && !is_well_formed(*revision)) revision.reset();
   return revision;
 }

@@ -70,6 +70,7 @@ enum class StepKind : std::uint8_t {
   Delete,
   RemoveNodes,
   Upgrade,  ///< One node changes to the code of the last document.
+  Restore,  ///< One node gives `instance` the state that it has saved for `parley recover`.
 };
 
 struct PlanStep {
@@ -109,6 +110,21 @@ struct CodeRollout {
   std::vector<std::string> plugins{};  ///< By plugin_key.
 };
 
+/// Each `parley recover` begins a generation. Nodes of different ones exchange no statements.
+struct Generation {
+  std::uint64_t number = 0;  ///< 0: the command has never run.
+  std::uint64_t id = 0;      ///< Random, because both sides of a partition may be recovered.
+  friend bool operator==(const Generation&, const Generation&) = default;
+};
+
+/// What the latest `parley recover` has left (apps/control/recover/README.md).
+struct ForcedRecovery {
+  Generation generation{};
+  InstanceId first_instance{};  ///< The instances before it belong to earlier generations.
+  /// By InstanceRecord::first_id: the nodes that become members again once they run.
+  std::map<InstanceId, PrincipalSet> returning{};
+};
+
 struct Revision {
   std::uint64_t number = 0;           ///< 0: the deployment file, before the first apply.
   std::uint64_t version = 0;          ///< Counts the decisions of the registry.
@@ -129,11 +145,16 @@ struct Revision {
   std::optional<Safeguards> safeguards{};    ///< Only together with `histories`.
   std::optional<AppliedSettings> applied{};  ///< Likewise.
   std::optional<CodeRollout> rollout{};      ///< Likewise.
+  std::optional<ForcedRecovery> recovery{};  ///< Likewise.
 
   /// Null unless a change is in progress.
   const PlanStep* step() const {
     return failure.empty() && steps_done < steps.size() ? &steps[steps_done] : nullptr;
   }
+  Generation generation() const { return recovery ? recovery->generation : Generation{}; }
+  bool is_restoring() const { return step() != nullptr && step()->kind == StepKind::Restore; }
+  /// The nodes that a recovery has yet to make members of the object again.
+  PrincipalSet returning_to(InstanceId object) const;
   /// Whether the current step is a handover whose release the registry has not authorized.
   bool withholds_release() const;
   /// Whether the registry can abandon the change in progress without an answer from any object.

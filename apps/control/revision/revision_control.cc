@@ -89,8 +89,13 @@ std::string RevisionControl::awaited_after_upgrade(Duration since_adoption) {
 IdentityGuard* RevisionControl::identity() {
   if (!environment_.guards_revisions()) return nullptr;
   if (identity_.refresh(reconciler_.revision().get()) || !environment_.greeter().has_identity())
-    environment_.greeter().set_identity(encode_fields(identity_.own()));
+    environment_.greeter().set_identity(identity_.claim());
   return &identity_;
+}
+
+const IdentityGuard& RevisionControl::identity_guard() {
+  identity();
+  return identity_;
 }
 
 void RevisionControl::poll() {
@@ -112,9 +117,12 @@ void RevisionControl::on_peer_greeted(PrincipalId peer, ByteView claim) {
   Reader in{claim};  // Later releases may append to it.
   ClusterIdentity claimed;
   read_field(in, claimed);
-  identity_.on_claim(peer, in.ok() ? std::optional{claimed} : std::nullopt);
+  const bool has_claim = in.ok();
+  Generation generation;
+  if (has_claim && in.remaining() > 0) generation = {in.varint(), in.varint()};
+  identity_.on_greeted(peer, has_claim ? std::optional{claimed} : std::nullopt, generation);
   // HistoryMonitor repeats a write that has failed.
-  if (in.ok() && !claimed.known.empty() && identity_.own().known.empty())
+  if (has_claim && !claimed.known.empty() && identity_.own().known.empty())
     static_cast<void>(record_known_cluster(environment_.directory()).ok());
 }
 
@@ -126,12 +134,7 @@ bool RevisionControl::on_frame(PrincipalId from, ByteView frame) {
 }
 
 void RevisionControl::send(PrincipalId to, ByteView message) {
-  const std::optional<Frame> frame = seal_registry_frame(environment_.greeter(), to, message);
-  if (!frame) return;
-  environment_.dial({to});
-  if (!environment_.is_linked(to)) return;
-  environment_.send(to, *frame);
-  environment_.flush();
+  send_sealed(environment_, to, message);
 }
 
 void RevisionControl::store(const RegistryState& state, Done done) {
@@ -201,6 +204,7 @@ PrincipalSet RevisionControl::members_to_add(InstanceId object) const {
   PrincipalSet nodes;
   const SharedRevision& current = reconciler_.revision();
   if (current == nullptr) return nodes;
+  nodes = current->returning_to(object);
   for (std::size_t i = current->steps_done; i < current->steps.size(); ++i) {
     const PlanStep& step = current->steps[i];
     if (step.kind == StepKind::AddMember && step.instance == object) nodes |= step.nodes;
@@ -210,6 +214,7 @@ PrincipalSet RevisionControl::members_to_add(InstanceId object) const {
 
 void RevisionControl::on_stored(const Revision& revision) {
   environment_.greeter().require_origin(revision.origin_digest);
+  restorer_.clean_up(revision);
   const PrincipalId self = environment_.self();
   std::string text = change_in_words(revision);
   if (text.empty()) text = "is applied";

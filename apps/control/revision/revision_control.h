@@ -5,6 +5,7 @@
 #pragma once
 
 #include "apps/control/node_environment.h"
+#include "apps/control/recover/restorer.h"
 #include "apps/control/revision/member_gate.h"
 #include "apps/control/revision/planner.h"
 #include "apps/control/revision/reconciler.h"
@@ -58,12 +59,15 @@ class RevisionControl final : private ReconcilerHost {
   /// Takes the identity in the extensions of the peer's hello.
   void on_peer_greeted(PrincipalId peer, ByteView claim);
   const std::string* objection(PrincipalId peer) const { return identity_.objection(peer); }
+  PrincipalSet strangers() const { return identity_.strangers(); }
   std::string conflict() const { return identity_.conflict(); }
   /// Plans a change. If it `applies`, `done` waits until the cluster has decided on it.
   void request(const ChangePlanner& planner, bool applies, const RevisionLoader::Planned& done);
   /// As MemberChanger::Permit.
   void permit_member_change(InstanceId object, const PrincipalSet& members,
                             MemberChanger::Permitted done);
+  /// It is up to date.
+  const IdentityGuard& identity_guard();
   Reconciler& reconciler() { return reconciler_; }
   /// The node reports it as LocalFacts::followed_file.
   void set_followed_file(std::uint64_t digest) { followed_file_ = digest; }
@@ -78,6 +82,9 @@ class RevisionControl final : private ReconcilerHost {
   std::uint64_t memory_free_bytes() override { return loader_.memory_free_bytes(); }
   LocalFacts local_facts() override;
   std::string awaited_after_upgrade(Duration since_adoption) override;
+  PeerTable::Verdict restore(const Revision& revision) override {
+    return restorer_.advance(revision);
+  }
   IdentityGuard* identity() override;
   void poll();
   void plan(const ChangePlanner& planner, bool applies, const RevisionLoader::Planned& done,
@@ -88,6 +95,7 @@ class RevisionControl final : private ReconcilerHost {
   const LostLogs& losses_;
   RevisionLoader& loader_ = *environment_.revision_loader();
   IdentityGuard identity_{environment_};
+  recover::Restorer restorer_{environment_};
   Reconciler reconciler_;
   MemberGate member_gate_{environment_.driver(), reconciler_};
   Renewal renewal_{environment_, *this};

@@ -8,12 +8,13 @@
 namespace parley::revision {
 
 StepRunner::StepRunner(ObjectService& service, MemberChanger::Progress progress,
-                       Duration retire_after, UpgradeCheck upgrade_check)
+                       Duration retire_after, UpgradeCheck upgrade_check, Restore restore)
     : service_(service),
       changer_(service.driver(), service.tables(), std::move(progress)),
       cancelled_(service),
       retire_after_(retire_after),
-      upgrade_check_(std::move(upgrade_check)) {}
+      upgrade_check_(std::move(upgrade_check)),
+      restore_(std::move(restore)) {}
 
 void StepRunner::run(const Revision& revision, bool is_confirmed) {
   if (revision.version != version_) {
@@ -33,6 +34,9 @@ void StepRunner::run(const Revision& revision, bool is_confirmed) {
       if (!step->nodes.contains(service_.self())) return;
       verdict_.detail = upgrade_check_(service_.driver().now() - began_);
       if (verdict_.detail.empty()) verdict_.outcome = StepOutcome::Done;
+      return;
+    case StepKind::Restore:
+      verdict_ = restore_(revision);
       return;
     case StepKind::AddMember:
     case StepKind::RemoveMember:

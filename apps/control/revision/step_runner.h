@@ -19,8 +19,11 @@ class StepRunner {
   /// What a node that has run new code for so long still waits for; empty if nothing.
   using UpgradeCheck = std::function<std::string(Duration since_adoption)>;
 
+  /// Performs the step Restore, and says how far it is.
+  using Restore = std::function<PeerTable::Verdict(const Revision& revision)>;
+
   StepRunner(ObjectService& service, MemberChanger::Progress progress, Duration retire_after,
-             UpgradeCheck upgrade_check);
+             UpgradeCheck upgrade_check, Restore restore);
 
   /// Precondition: the node runs this version. Unless the version `is_confirmed` as the latest,
   /// the runner changes no members, because a later revision may want others.
@@ -39,6 +42,7 @@ class StepRunner {
   CancelledHandovers cancelled_;
   Duration retire_after_;
   UpgradeCheck upgrade_check_;
+  Restore restore_;
   std::uint64_t version_ = 0;
   Duration began_{};
   Duration retry_at_{};

@@ -2,6 +2,7 @@
 #include "apps/control/start/cluster_join.h"
 
 #include "apps/assembly/numbering.h"
+#include "apps/control/recover/generation.h"
 #include "apps/control/revision/revision_file.h"
 #include "apps/control/start/first_contact.h"
 #include "apps/control/start/first_document.h"
@@ -45,17 +46,17 @@ ClusterJoin::ClusterJoin(JoinEnvironment& environment, const Deployment& file, P
   (revision::present_nodes(file) - local).for_each([&](PrincipalId peer) {
     if (peers_.size() < probed_peers_max) peers_.insert(peer);
   });
+  for (const PrincipalId node : local.members()) {
+    local_directories_.push_back(
+        node == self ? directory_ : directory_.parent_path() / file.principals[node.value].name);
+  }
   // The nodes of a process start together, and the peers may be waiting for one that has data.
   for (const PrincipalId node : (local - PrincipalSet{self}).members()) {
     if ((directory_.parent_path() / file.principals[node.value].name / "cluster.toml").is_file())
       return;
   }
-  if (rule.forbids_founding) {
-    why_no_founder_ =
-        "[deployment] allow_founding = false forbids a new cluster. If the cluster is new, start "
-        "its nodes once without that key";
-    return;
-  }
+  why_no_founder_ = rule.founding_forbidden_because;
+  if (!why_no_founder_.empty()) return;
   for (std::uint32_t i = 0; i < file.principals.size(); ++i) {
     if (std::ranges::count(rule.earlier_nodes, file.principals[i].name) > 0)
       earlier_.insert(PrincipalId{i});
@@ -70,6 +71,8 @@ ClusterJoin::ClusterJoin(JoinEnvironment& environment, const Deployment& file, P
 }
 
 Result<std::string> ClusterJoin::attempt() {
+  if (Status entered = recover::enter_latest_generation(local_directories_, environment_); !entered)
+    return entered.error();
   if (peers_.empty()) return std::string{};
   const Result<revision::SharedRevision> found = latest_revision({directory_});
   if (!found) return found.error();
@@ -227,7 +230,13 @@ Result<std::string> ClusterJoin::take_revision(const ClusterHint& hint, Principa
   }
   const revision::Revision& later = **fetched;
   PARLEY_ASSERT(later.node(name_).has_value());
-  if ((stored == nullptr || number) && is_other_clusters(later, stored)) {
+  if (recover::supersedes(later, directory_)) {
+    Status entered = recover::order_generation(directory_, later);
+    if (entered) entered = recover::enter_latest_generation(local_directories_, environment_);
+    return entered ? Result<std::string>{std::string{}} : entered.error();
+  }
+  const bool is_of_rival_recovery = stored != nullptr && stored->generation() != later.generation();
+  if ((stored == nullptr || number) && (is_of_rival_recovery || is_other_clusters(later, stored))) {
     environment_.mark(CoverageMark::OtherClustersRevisionIgnored);
     environment_.log(LogLevel::Warning,
                      "a peer has a revision that this node's data does not show to be its "

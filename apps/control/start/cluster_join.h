@@ -25,7 +25,7 @@ class JoinEnvironment : public virtual ControlLog {
 
 /// Why a node without data must not take silence for a new cluster.
 struct JoinRule {
-  bool forbids_founding = false;
+  std::string founding_forbidden_because{};  ///< Empty if the file allows it.
   std::vector<std::string> earlier_nodes{};  ///< They had their keys before this node.
 };
 
@@ -68,6 +68,7 @@ class ClusterJoin {
   std::string why_no_founder_;  ///< Empty if the node may boot without an answer.
   PrincipalSet earlier_;        ///< If they are the reason: the peers that had their keys before.
   PrincipalSet peers_;
+  std::vector<FilePath> local_directories_;
   bool has_met_cluster_ = false;
   std::string reason_;
 };

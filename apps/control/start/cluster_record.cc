@@ -10,6 +10,7 @@
 #include "apps/assembly/numbering.h"
 #include "apps/control/code/frozen_marker.h"
 #include "apps/control/code/kept_plugins.h"
+#include "apps/control/recover/generation.h"
 #include "core/kernel/program_lineage.h"
 #include "core/text/text.h"
 #include "oracle/hierarchy/hierarchy_route.h"
@@ -192,7 +193,9 @@ const std::string* predecessor_of(const std::string& name, const ClusterRecord::
 /// Whether a store's directory in it has something in it.
 bool holds_data(const FilePath& directory) {
   return std::ranges::any_of(directory.readable_entries(), [](const FilePath& entry) {
-    if (entry.filename() == KeptPlugins::folder) return false;
+    if (entry.filename() == KeptPlugins::folder ||
+        entry.filename().starts_with(recover::earlier_generation_prefix))
+      return false;
     const auto inner = entry.entries();
     return !inner || !inner->empty();
   });

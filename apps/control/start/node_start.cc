@@ -70,17 +70,49 @@ std::optional<std::string> document_in_place_of(const std::optional<ClusterRecor
   return kept && !fits ? std::optional{*kept} : std::nullopt;
 }
 
-Result<Founding> founding_rule(bool allows_founding, bool is_forced, const Deployment& file,
+Result<Founding> founding_rule(const Deployment& file, bool is_forced,
                                const std::vector<std::string>& keyed_nodes) {
+  if (is_forced && !file.allow_founding) {
+    return Error{ErrorCode::Configuration,
+                 "--force-founding: expected a deployment that allows a new cluster, found "
+                 "[deployment] allow_founding = false"};
+  }
+  if (is_forced) return Founding::Forced;
+  if (!founding_forbidden_because(file).empty()) return Founding::Forbidden;
   const bool lists_all = std::ranges::all_of(keyed_nodes, [&](const std::string& name) {
     return std::ranges::count(file.principals, name, &PrincipalEntry::name) > 0;
   });
-  if (allows_founding && is_forced) return Founding::Forced;
-  if (allows_founding) return lists_all ? Founding::ByMajority : Founding::ByAll;
-  if (!is_forced) return Founding::Forbidden;
-  return Error{ErrorCode::Configuration,
-               "--force-founding: expected a deployment that allows a new cluster, found "
-               "[deployment] allow_founding = false"};
+  return lists_all && file.founding == Deployment::FoundingRule::Majority ? Founding::ByMajority
+                                                                          : Founding::ByAll;
+}
+
+std::string founding_forbidden_because(const Deployment& file) {
+  if (!file.allow_founding) {
+    return "[deployment] allow_founding = false forbids a new cluster. If the cluster is new, "
+           "start "
+           "its nodes once without that key";
+  }
+  if (file.founding != Deployment::FoundingRule::Never) return {};
+  return "its file is for a cluster that exists ([deployment] founding = \"never\"). If no node "
+         "has "
+         "any data, start the members once with `parley run --force-founding`";
+}
+
+FilePath data_beside(const FilePath& directory, const Deployment& deployment, PrincipalId self) {
+  const auto is_hosted = [&](const auto& log) {
+    const std::string name = log.first.substr(0, log.first.find_first_of(".#"));
+    return std::ranges::any_of(deployment.objects, [&](const ObjectEntry& object) {
+      return object.name == name && object.hosts().contains(self);
+    });
+  };
+  for (const FilePath& other : directory.parent_path().readable_entries()) {
+    if (other.filename() == directory.filename() || !knows_cluster(other)) continue;
+    const std::optional<ClusterRecord> record = read_intact_record(other);
+    if (record && record->deployment == deployment.name && record->node == other.filename() &&
+        std::ranges::any_of(record->objects, is_hosted))
+      return other;
+  }
+  return {};
 }
 
 bool repairs_gaps_in(const Tables& tables, PrincipalId self, const std::string& store) {

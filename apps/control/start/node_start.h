@@ -25,8 +25,15 @@ std::optional<std::string> document_in_place_of(const std::optional<ClusterRecor
 
 /// `keyed_nodes` are those for which the node has keys. If its file omits one, the file may be
 /// outdated, and a majority of its nodes may be a minority of the cluster.
-Result<Founding> founding_rule(bool allows_founding, bool is_forced, const Deployment& file,
+Result<Founding> founding_rule(const Deployment& file, bool is_forced,
                                const std::vector<std::string>& keyed_nodes);
+
+/// The setting that keeps empty nodes from founding a cluster, and how to override it. Empty if
+/// there is none.
+std::string founding_forbidden_because(const Deployment& file);
+/// The directory of another node, in the same data_dir, that shows that an object of this node has
+/// a history. It is empty if there is none. A directory that the operator has renamed is no node's.
+FilePath data_beside(const FilePath& directory, const Deployment& deployment, PrincipalId self);
 
 /// Whether the backends of all objects in the store can fill the gaps between intact records.
 /// Otherwise a damaged store is set aside.

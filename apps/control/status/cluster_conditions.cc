@@ -97,6 +97,27 @@ void add_warnings(const ClusterStatus& status, Conditions& out) {
   }
 }
 
+bool is_of_other_history(const NodeReport& report) {
+  return std::ranges::any_of(report.conditions, [](const ConditionView& condition) {
+    return condition.name == rule_of(ConditionKind::HistoryConflict).name &&
+           condition.detail.find("another history") != std::string::npos;
+  });
+}
+
+/// Each side names the other, so one sentence for each set of nodes is enough.
+void add_other_histories(const ClusterStatus& status, Conditions& out) {
+  std::map<std::vector<std::string>, std::vector<std::string>> witnesses;
+  for (const NodeStatus& node : status.nodes) {
+    if (node.answers() && node.report && !node.report->other_histories.empty())
+      witnesses[node.report->other_histories].push_back(node.name);
+  }
+  for (const auto& [others, nodes] : witnesses) {
+    out.push_back({ConditionKind::OtherHistory, "",
+                   "The data of " + listed(others) + " belongs to another history than that of " +
+                       listed(nodes) + "."});
+  }
+}
+
 void add_replica_faults(const ClusterStatus& status, Conditions& out) {
   std::set<std::string> frozen;
   for (const NodeStatus& node : status.nodes) {
@@ -105,7 +126,8 @@ void add_replica_faults(const ClusterStatus& status, Conditions& out) {
       if (!view.upgrade.empty() && frozen.insert(view.name).second)
         out.push_back(
             {ConditionKind::Frozen, view.name, "Frozen for an upgrade: " + view.name + "."});
-      if (view.has_conflict) {
+      // The two conditions have different remedies.
+      if (view.has_conflict && !is_of_other_history(*node.report)) {
         out.push_back({ConditionKind::EntriesConflict, view.name,
                        fmt::format("The entries of {} on {} contradict those of a peer.", view.name,
                                    node.name)});
@@ -212,11 +234,33 @@ Conditions cluster_conditions(const ClusterStatus& status) {
   Conditions conditions;
   add_node_faults(status, conditions);
   add_instance_faults(status, conditions);
+  add_other_histories(status, conditions);
   add_replica_faults(status, conditions);
   add_service_faults(status, conditions);
   add_redundancy_faults(status, conditions);
   add_warnings(status, conditions);
   return conditions;
+}
+
+std::vector<std::string> founding_notes(const ClusterStatus& status) {
+  std::set<std::string> absent;
+  std::vector<std::string> open;
+  for (const NodeStatus& node : status.nodes) {
+    if (!node.answers() || !node.report) continue;
+    absent.insert(node.report->absent_founders.begin(), node.report->absent_founders.end());
+    if (node.report->founds_by_majority) open.push_back(node.name);
+  }
+  std::vector<std::string> notes;
+  if (!absent.empty()) {
+    notes.push_back("The store is provisional until every founder has joined it. Start " +
+                    listed({absent.begin(), absent.end()}) + ".");
+  }
+  if (!open.empty()) {
+    notes.push_back("The file of " + listed(open) +
+                    " lets a majority without data found a second, empty store. To prevent that, "
+                    "add founding = \"never\" under [deployment] on every host.");
+  }
+  return notes;
 }
 
 ConditionView view_of_condition(const Condition& condition, const std::string& node) {

@@ -9,6 +9,8 @@ namespace parley::dashboard {
 /// What follows from the nodes' reports and the summarized instances. Each detail is a sentence.
 Conditions cluster_conditions(const ClusterStatus& status);
 
+/// For ClusterStatus::notes.
+std::vector<std::string> founding_notes(const ClusterStatus& status);
 ConditionView view_of_condition(const Condition& condition, const std::string& node);
 
 }  // namespace parley::dashboard

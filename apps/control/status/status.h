@@ -157,6 +157,10 @@ struct NodeReport {
   std::vector<std::string> mixed_builds{};       ///< Objects for which a peer has another build.
   /// Why the node is not ready. Releases up to 0.3.0 report only `unready_because`.
   std::vector<ConditionView> conditions{};
+  std::vector<std::string> other_histories{};  ///< The running peers that hold one.
+  std::vector<std::string> absent_founders{};  ///< The store is provisional until they have joined.
+  bool founds_by_majority =
+      false;  ///< Its file lets empty nodes found a store without a silent one.
 };
 
 /// From the least to the most that is known about a node.
@@ -241,6 +245,7 @@ struct ClusterStatus {
   std::vector<std::string> removed{};
   /// `health`, `summary` and `warnings` follow from these.
   std::vector<ConditionView> conditions{};
+  std::vector<std::string> notes{};  ///< Advice on settings. It does not affect `health`.
 };
 
 }  // namespace parley::dashboard

@@ -125,6 +125,7 @@ dashboard::NodeReport StatusReporter::report() const {
   made.writes_refused_because = control_.disk()->writes_refused_because();
   made.disk_full = control_.disk()->is_full();
   if (control_.revisions() != nullptr) control_.revisions()->add_to(made);
+  add_histories(made);
   made.mixed_builds = control_.codes().peers().objects_with_other_builds();
   control_.backups().add_to(made);
   for (const auto& [peer, time] : control_.health().probes().round_trips(environment_.now())) {
@@ -137,6 +138,22 @@ dashboard::NodeReport StatusReporter::report() const {
   }
   environment_.add_port_facts(made);
   return made;
+}
+
+void StatusReporter::add_histories(dashboard::NodeReport& report) const {
+  const HistoryMonitor& histories = control_.recovery().histories();
+  for (const PrincipalId peer : histories.foreign_peers().members())
+    report.other_histories.push_back(name(peer));
+  for (const PrincipalId founder : histories.absent_founders().members())
+    report.absent_founders.push_back(name(founder));
+  const Deployment& deployment = environment_.tables().deployment;
+  const auto has_founders = [&](const ObjectEntry& object) {
+    return history_on(environment_.kernel(), object.instance) != nullptr &&
+           majority(object.hosts().size()) < object.hosts().size();
+  };
+  report.founds_by_majority = deployment.allow_founding &&
+                              deployment.founding == Deployment::FoundingRule::Majority &&
+                              std::ranges::any_of(deployment.objects, has_founders);
 }
 
 std::vector<dashboard::ConditionView> StatusReporter::conditions() const {

@@ -31,6 +31,7 @@ class StatusReporter {
 
  private:
   dashboard::InstanceView view_of_instance(const InstanceRoute& route) const;
+  void add_histories(dashboard::NodeReport& report) const;
   void add_quorum(const InstanceRoute& route, dashboard::InstanceView& view) const;
   std::size_t vacancies_of(InstanceId instance, const InstanceHealth& health) const;
   std::string name(PrincipalId node) const { return environment_.name(node); }

@@ -255,6 +255,7 @@ void summarize(ClusterStatus& status) {
   }
   for (InstanceStatus& instance : status.instances) summarize_instance(instance, status.nodes);
   assess_health(status);
+  status.notes = founding_notes(status);
 }
 
 NodeStatus answered_with(NodeReport report) {

@@ -82,6 +82,9 @@ export interface NodeReport {
   refuses_clients: boolean;
   unapplied_plugins: string[];
   mixed_builds: string[];
+  other_histories: string[];
+  absent_founders: string[];
+  founds_by_majority: boolean;
   instances: InstanceView[];
   plugins: LoadedPlugin[];
   load: LoadSeries;
@@ -119,6 +122,7 @@ export interface ClusterStatus {
   health: 'unavailable' | 'degraded' | 'partial' | 'healthy' | 'stale';
   summary: string;
   warnings: string[];
+  notes?: string[];
   /** Absent in releases up to 0.3.0. */
   conditions?: Condition[];
   nodes_total: number;

@@ -79,7 +79,8 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(
     memory_resident_bytes, memory_limit_bytes, data_bytes, disk_free_bytes, disk_total_bytes,
     instances, plugins, load, events, store_damaged, writes_refused_because, disk_full, revision,
     change, revision_refused, links, backups, certificate_seconds_left, commands, errors,
-    refused_for_memory, refuses_clients, unapplied_plugins, mixed_builds, conditions)
+    refused_for_memory, refuses_clients, unapplied_plugins, mixed_builds, conditions,
+    other_histories, absent_founders, founds_by_majority)
 
 void to_json(nlohmann::json& out, const NodeStatus& node) {
   out["name"] = node.name;
@@ -109,7 +110,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Route, instance, from, to, link,
                                                 non_repudiation, dissemination)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ClusterStatus, deployment, observer, health,
                                                 summary, warnings, nodes_total, removed, nodes,
-                                                instances, routes, conditions)
+                                                instances, routes, conditions, notes)
 
 std::string encode_report(const NodeReport& report) {
   return one_line(report);

@@ -158,8 +158,8 @@ Host::~Host() = default;
 
 Result<std::unique_ptr<Host>> Host::open(HostOptions options) {
   const Deployment& file = options.tables->deployment;
-  const Result<Founding> founding = founding_rule(file.allow_founding, options.forces_founding,
-                                                  file, keyed_nodes_of(file, options.nodes));
+  const Result<Founding> founding =
+      founding_rule(file, options.forces_founding, keyed_nodes_of(file, options.nodes));
   if (!founding) return founding.error();
   if (options.owns_process) {
     raise_descriptor_limit();

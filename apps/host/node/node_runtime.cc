@@ -5,6 +5,7 @@
 
 #include "apps/control/backup/backup_monitor.h"
 #include "apps/control/code/object_codes.h"
+#include "apps/control/recover/cluster_recovery.h"
 #include "apps/host/keys/certificate_files.h"
 #include "apps/host/keys/secrets.h"
 #include "apps/host/node/host_environment.h"
@@ -143,6 +144,10 @@ Status NodeRuntime::open_http() {
           return serve_revision(*control_->revisions(), *setup_.revisions, *environment_, request,
                                 respond);
         }
+        if (control_->revisions() != nullptr && request.method == "POST" &&
+            request.path.starts_with("/recover/"))
+          return revision::serve_recovery(control_->cluster_recovery()->coordinator(), request,
+                                          respond);
         service_->handle_trusted(request, std::move(respond));
       });
   admin_socket_ = std::make_unique<AdminSocket>(admin_socket_path(deployment, setup_.self));

@@ -14,7 +14,8 @@ HttpResponse encoded_response(const auto& value) {
           .body = std::string{text_of(encode_fields(value))}};
 }
 
-HttpResponse change_response(const Result<ChangeView>& view) {
+template <class View = ChangeView>
+HttpResponse change_response(const std::type_identity_t<Result<View>>& view) {
   if (!view) {
     return {.status = view.error().code == ErrorCode::Unavailable ? 503 : 409,
             .body = view.error().message};
@@ -121,6 +122,19 @@ void serve_revision(RevisionControl& revisions, RevisionSource& source, NodeEnvi
                       if (wants_details) planned.details = {plan->losses, plan->edits};
                       respond(change_response(planned));
                     });
+}
+
+void serve_recovery(recover::Coordinator& coordinator, const HttpRequest& request,
+                    const HttpListener::Respond& respond) {
+  if (request.path == "/recover/progress") return respond(encoded_response(coordinator.progress()));
+  std::optional<std::uint64_t> confirmed;
+  if (request.path == "/recover/begin") {
+    const std::string& body = request.body;
+    std::from_chars(body.data(), body.data() + body.size(), confirmed.emplace());
+  }
+  coordinator.request(confirmed, [respond](const Result<recover::RecoveryView>& view) {
+    respond(change_response<recover::RecoveryView>(view));
+  });
 }
 
 }  // namespace parley::revision

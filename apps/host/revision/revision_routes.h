@@ -3,6 +3,7 @@
 // Serves the routes of change_view.h.
 #pragma once
 
+#include "apps/control/recover/coordinator.h"
 #include "apps/host/http/http_listener.h"
 #include "apps/host/revision/revision_source.h"
 
@@ -10,5 +11,9 @@ namespace parley::revision {
 
 void serve_revision(RevisionControl& revisions, RevisionSource& source, NodeEnvironment& node,
                     const HttpRequest& request, const HttpListener::Respond& respond);
+
+/// The routes below /recover, for `parley recover`.
+void serve_recovery(recover::Coordinator& coordinator, const HttpRequest& request,
+                    const HttpListener::Respond& respond);
 
 }  // namespace parley::revision

@@ -2,6 +2,7 @@
 #include "apps/host/startup/cluster_join.h"
 
 #include "apps/control/start/cluster_join.h"
+#include "apps/control/start/node_start.h"
 #include "apps/host/http/http_listener.h"
 #include "apps/host/keys/earlier_nodes.h"
 #include "apps/host/links/cluster_probe.h"
@@ -28,7 +29,7 @@ class JoiningHost final : private JoinEnvironment, private HostLog {
   Status run(PrincipalId node, const PrincipalSet& local) {
     JoinRule rule;
     if (options_.owns_process && !options_.forces_founding)
-      rule = {!own_.deployment.allow_founding, earlier_nodes_of(own_.deployment, node)};
+      rule = {founding_forbidden_because(own_.deployment), earlier_nodes_of(own_.deployment, node)};
     ClusterJoin join{
         *this, own_.deployment, node, local, local_file(own_.deployment.data_dir) / self_.name,
         rule};

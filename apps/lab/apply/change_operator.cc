@@ -39,8 +39,7 @@ void ChangeOperator::prepare_hosts(Change& change) {
 
 void ChangeOperator::give_file(PrincipalId node, std::size_t document) {
   run_.nodes.machine(node).files.document = document;
-  const Result<DeploymentVersion> file = run_.nodes.tables().of_file({document});
-  run_.nodes.machine(node).forbids_founding = file && !file->tables->deployment.allow_founding;
+  run_.nodes.machine(node).has_first_keys = false;
 }
 
 PrincipalSet ChangeOperator::known_down() const {

@@ -82,21 +82,33 @@ std::unique_ptr<SimulatedNode> SimulatedCluster::make_node(PrincipalId node, Cho
                                       chooser);
 }
 
-/// The file's own allow_founding does not count, because every simulated cluster is new.
+/// Every simulated cluster is new, so a ban counts only if the first file has none.
+Deployment SimulatedCluster::with_founding_rule(PrincipalId node, Deployment file) {
+  using enum Deployment::FoundingRule;
+  if (!founding_forbidden_because(tables_.first().deployment).empty()) {
+    file.allow_founding = true;
+    if (file.founding == Never) file.founding = All;
+  }
+  if (machine(node).ignores_founding_key) file.founding = Majority;
+  return file;
+}
+
 std::optional<Founding> SimulatedCluster::founding_of(PrincipalId node) {
   const SimulatedMachine& host = machine(node);
   if (host.lacks_history_ids) return std::nullopt;
-  // Every host has got the keys for the nodes that were added so far.
+  // The operator gives every host the keys for the nodes that are added.
   std::vector<std::string> keyed_nodes;
-  for (PrincipalId each{0}; each.value < tables_.nodes_count(); ++each.value) {
+  for (PrincipalId each{0}; !host.has_first_keys && each.value < tables_.nodes_count();
+       ++each.value) {
     if (!machine(each).earlier_nodes.empty()) keyed_nodes.push_back(tables_.name_of(each));
   }
-  return *founding_rule(!host.forbids_founding, host.forces_founding && !host.forbids_founding,
-                        tables_of(node).deployment, keyed_nodes);
+  const Deployment file = with_founding_rule(node, tables_of(node).deployment);
+  return *founding_rule(file, host.forces_founding && file.allow_founding, keyed_nodes);
 }
 
 bool SimulatedCluster::prepare(PrincipalId node, Boot& boot) {
   Slot& slot = slots_[node.value];
+  boot.dismisses_torn_appends = machine(node).dismisses_torn_appends;
   if (has_services()) hosts_.open(node, slot.endpoint ? slot.endpoint->tables() : tables_.first());
   if (!setting_.has_whole_nodes) return true;
   slot.process = std::make_shared<SimulatedProcess>(*this, node, slot.start->installation());

@@ -43,12 +43,14 @@ struct SimulatedMachine {
   MemoryFiles backups;
   HostFiles files{};
   bool lacks_file = false;
-  bool forbids_founding = false;
+  bool has_first_keys = false;  ///< It lacks those for the nodes that were added later.
   std::vector<std::string> earlier_nodes{};  ///< As in JoinRule.
   bool guards_revisions = true;
   bool asks_only_known_peers = false;
   bool trusts_versions = false;
   bool forces_founding = false;
+  bool ignores_founding_key = false;
+  bool dismisses_torn_appends = true;
   bool lacks_history_ids = false;  ///< Like release 0.2.0.
   unsigned holds = 0;              ///< It does not start while anything holds it down.
   bool is_disk_full = false;
@@ -119,6 +121,8 @@ class SimulatedCluster final : private WorldObserver {
   // For a node's own environment.
   void follow(PrincipalId node, const DeploymentVersion& next);
   void close_links(PrincipalId node);
+  /// The deployment with the rule by which the node founds a cluster.
+  Deployment with_founding_rule(PrincipalId node, Deployment file);
   Duration draw_delay(Duration most) { return Duration{prng_.between(1, most.count())}; }
 
  private:

@@ -45,7 +45,10 @@ Result<std::string> SimulatedStart::join() {
     if (!self) return std::string{};  // A node that is being removed is no longer in the file.
     JoinEnvironment& environment = *this;
     join_.emplace(environment, file_.tables->deployment, *self, PrincipalSet{*self},
-                  machine.directory(), JoinRule{machine.forbids_founding, machine.earlier_nodes});
+                  machine.directory(),
+                  JoinRule{founding_forbidden_because(
+                               cluster_.with_founding_rule(node_, file_.tables->deployment)),
+                           machine.earlier_nodes});
   }
   Result<std::string> waiting = join_->attempt();
   // The store is not among the files, but goes wherever its directory is moved.

@@ -6,6 +6,7 @@
 
 #include <filesystem>
 
+#include "apps/control/recover/messages.h"
 #include "apps/control/revision/revision_history.h"
 #include "apps/host/revision/change_view.h"
 
@@ -20,6 +21,8 @@ class ChangeClient {
   Result<revision::ChangeView> current();
   /// `action`: plan, apply, members or cancel.
   Result<revision::ChangeView> request(std::string_view action, std::string_view body);
+  /// `action`: plan, begin or progress. Call `current` first, which finds a node.
+  Result<recover::RecoveryView> recovery(std::string_view action, std::string_view body = {});
   /// The oldest is first, and the current one is last.
   Result<std::vector<revision::PastRevision>> history();
   /// Prints the progress on stderr until the change has settled, another has replaced it, or the

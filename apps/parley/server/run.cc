@@ -112,9 +112,9 @@ void add_run(CLI::App& app, Action& action) {
                    "Node to run (repeatable; default: all, if all addresses are on loopback)")
       ->envname("PARLEY_NODE")
       ->allow_extra_args(false);
-  verb->add_flag(
-      "--force-founding", options->forces_founding,
-      "Found a new cluster with a majority of the initial members, without the standbys");
+  verb->add_flag("--force-founding", options->forces_founding,
+                 "Found a new, empty cluster with a majority of the initial members, whatever "
+                 "[deployment] founding says");
   verb->add_flag("--follow", options->follows,
                  "Apply the file whenever a majority of the nodes sees the same change of it");
   add_directories(*verb, options->directories);

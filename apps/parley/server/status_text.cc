@@ -280,6 +280,7 @@ std::string status_text(const ClusterStatus& status) {
     if (advised.insert(condition.name).second)
       text += printable("remedy for " + condition.name + ": " + condition.remedy) + '\n';
   }
+  for (const std::string& note : status.notes) text += "note: " + printable(note) + '\n';
   return text + nodes_text(status) + instances_text(status) +
          counts_text(status, "Commands", &dashboard::NodeReport::commands) +
          counts_text(status, "Errors", &dashboard::NodeReport::errors) + connections_text(status) +

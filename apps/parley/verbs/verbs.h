@@ -29,6 +29,7 @@ void add_grow(CLI::App& app, Action& action);
 void add_run(CLI::App& app, Action& action);
 void add_plan(CLI::App& app, Action& action);
 void add_apply(CLI::App& app, Action& action);
+void add_recover(CLI::App& app, Action& action);
 void add_reload(CLI::App& app, Action& action);
 void add_status(CLI::App& app, Action& action);
 void add_call(CLI::App& app, Action& action);

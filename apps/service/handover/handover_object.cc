@@ -162,7 +162,8 @@ bool HandoverObject::apply_at_source(const HandoverMethod& method, Bytes& data) 
     return false;
   switch (method.step) {
     case HandoverStep::ReadBase:
-      return read_base(method, data);
+      return second_ != nullptr &&
+             write_base_part(*second_, method.data, method.size, data, mutation_);
     case HandoverStep::ReadTail:
       return read_tail(method, data);
     case HandoverStep::Trim:
@@ -220,21 +221,21 @@ bool HandoverObject::cancel(const HandoverMethod& method) {
 
 /// The first part is a snapshot with the sessions, which filter the duplicates in the tail. A later
 /// cursor is one byte followed by the wrapped object's. A part that is too large is left empty.
-bool HandoverObject::read_base(const HandoverMethod& method, Bytes& data) const {
-  if (second_ == nullptr) return false;
-  const auto* const divisible = dynamic_cast<const DivisibleObject*>(&second_->inner());
+bool HandoverObject::write_base_part(const SessionObject& base, ByteView at, std::uint64_t size,
+                                     Bytes& data, HandoverMutation mutation) {
+  const auto* const divisible = dynamic_cast<const DivisibleObject*>(&base.inner());
   Bytes cursor;
   Bytes content;
   bool has_more = divisible != nullptr;
-  if (method.data.empty()) {
-    SessionObject core{*second_};
+  if (at.empty()) {
+    SessionObject core{base};
     if (divisible != nullptr) core.inner_ = divisible->clone_without_parts();
-    if (mutation_ == HandoverMutation::CopiesAnExport) core.memory().sessions.clear();
+    if (mutation == HandoverMutation::CopiesAnExport) core.memory().sessions.clear();
     core.snapshot(content);
   } else {
     if (divisible == nullptr) return false;
-    cursor = to_bytes(method.data.subspan(1));
-    has_more = divisible->write_part(cursor, method.size, content);
+    cursor = to_bytes(at.subspan(1));
+    has_more = divisible->write_part(cursor, size, content);
   }
   if (content.size() > base_part_size_max) return true;
   cursor.insert(cursor.begin(), 1);

@@ -41,6 +41,10 @@ class HandoverObject final : public SessionObject {
   const HandoverStatus& status() const { return status_; }
   /// A copy without the state of the handover, which reports to no host.
   std::unique_ptr<SessionObject> plain_copy() const;
+  /// Appends the part of `base` at `cursor`, which is empty for the first. It appends nothing if
+  /// the part is too large. False: the cursor is invalid.
+  static bool write_base_part(const SessionObject& base, ByteView cursor, std::uint64_t size,
+                              Bytes& data, HandoverMutation mutation = HandoverMutation::None);
   /// What a successor has received so far; null before the first part and after the opening.
   const SessionObject* received() const { return status_.was_opened() ? nullptr : second_.get(); }
   /// Where the events of an opened successor begin. It is not valid after a later restore.
@@ -61,7 +65,6 @@ class HandoverObject final : public SessionObject {
   bool apply_at_source(const HandoverMethod& method, Bytes& data);
   bool begin(const HandoverMethod& method);
   bool cancel(const HandoverMethod& method);
-  bool read_base(const HandoverMethod& method, Bytes& data) const;
   bool read_tail(const HandoverMethod& method, Bytes& data) const;
   bool apply_at_successor(const HandoverMethod& method);
   bool install(const HandoverMethod& method);

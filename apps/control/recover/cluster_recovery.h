@@ -1,0 +1,50 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// A node's part in the recovery from a lost majority, which README.md describes. It carries the
+// messages of the Coordinator and the SurvivorRole, yields to a later generation, and adds the
+// members of a recovered object again.
+#pragma once
+
+#include "apps/control/recover/coordinator.h"
+#include "apps/control/recover/survivor_role.h"
+
+namespace parley::recover {
+
+/// Whether the node has yet to found a recovered object, which it does without waiting for peers.
+bool founds_recovered_object(const revision::Revision& revision, PrincipalId node);
+
+class ClusterRecovery {
+ public:
+  /// The references outlive it.
+  ClusterRecovery(NodeEnvironment& environment, const NodeHealth& health,
+                  revision::RevisionControl& revisions);
+
+  /// Returns false unless the frame is an authentic one of a recovery.
+  bool on_frame(PrincipalId from, ByteView frame);
+  /// Call it after the RevisionControl has taken the peer's hello.
+  void on_peer_greeted() { yield_to_later_generation(); }
+  /// Adds the objects that do not have their state yet.
+  void report(std::optional<InstanceId> only, Conditions& out) const;
+
+  Coordinator& coordinator() { return coordinator_; }
+
+ private:
+  void send(PrincipalId to, const RecoverMessage& message);
+  void on_message(PrincipalId from, const RecoverMessage& message);
+  void on_later_revision(ByteView bytes);
+  void yield_to_later_generation();
+  void readmit();
+  void poll();
+
+  NodeEnvironment& environment_;
+  revision::RevisionControl& revisions_;
+  SurvivorRole survivor_;
+  Coordinator coordinator_;
+  std::unique_ptr<ServiceDriver::Timer> timer_;
+  bool has_yielded_ = false;
+  bool is_leaving_ = false;  ///< The node has the later revision, and enters it at its next start.
+  bool is_readmitting_ = false;
+  Duration readmit_at_{};
+};
+
+}  // namespace parley::recover

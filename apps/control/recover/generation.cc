@@ -1,0 +1,117 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/control/recover/generation.h"
+
+#include "apps/control/code/kept_plugins.h"
+#include "apps/control/recover/saved_state.h"
+#include "apps/control/revision/checked_record.h"
+#include "apps/control/revision/cluster_identity.h"
+#include "apps/control/revision/revision_file.h"
+#include "apps/control/start/cluster_record.h"
+#include "apps/service/coverage_mark.h"
+
+namespace parley::recover {
+namespace {
+
+constexpr std::string_view earlier_generation_notice =
+    "`parley recover` has replaced the data in this folder. `parley objects salvage` can read it.\n"
+    "Delete the folder once you have checked the recovered store.\n";
+
+std::optional<revision::Revision> ordered_revision(const FilePath& directory) {
+  const auto bytes = revision::read_checked_record<Bytes>(directory / next_generation_file);
+  return bytes ? revision::decode_revision(*bytes) : std::nullopt;
+}
+
+/// A revision that cannot be read is moved aside with the rest.
+std::optional<revision::Revision> decided_revision(const FilePath& directory) {
+  const auto state = revision::read_revision_file(directory);
+  return state ? revision::decode_revision(state->decided) : std::nullopt;
+}
+
+/// The kept builds stay, because the new revision pins them too.
+bool outlives_generation(const std::string& name) {
+  return name == "lock" || name == "reserve" || name == KeptPlugins::folder ||
+         name == next_generation_file || name.starts_with(saved_state_prefix) ||
+         name.starts_with(earlier_generation_prefix);
+}
+
+/// A folder without the notice is one that a crash has left unfinished.
+FilePath folder_for_earlier_files(const FilePath& directory) {
+  for (unsigned number = 1;; ++number) {
+    FilePath folder = directory / (std::string{earlier_generation_prefix} + std::to_string(number));
+    if (!(folder / "README").is_file()) return folder;
+  }
+}
+
+Status move_files_aside(const FilePath& directory, ControlLog& log) {
+  const FilePath aside = folder_for_earlier_files(directory);
+  Result<std::vector<FilePath>> entries = directory.entries();
+  if (!entries) return entries.error();
+  std::erase_if(*entries,
+                [](const FilePath& each) { return outlives_generation(each.filename()); });
+  if (entries->empty() && !aside.is_directory()) return {};
+  if (Status made = aside.make_directory(); !made) return made;
+  for (const FilePath& entry : *entries) {
+    const Status moved =
+        directory.system().rename(entry.string(), (aside / entry.filename()).string());
+    if (!moved) {
+      return Error{ErrorCode::Io, "cannot move " + entry.string() + " to " + aside.string() + ": " +
+                                      moved.error().message};
+    }
+  }
+  log.mark(CoverageMark::GenerationEntered);
+  log.log(LogLevel::Warning,
+          "`parley recover` has replaced this node's data, which is kept in " + aside.string());
+  // Writing the notice also syncs the folder, and with it the moves.
+  return (aside / "README").replace(view_of(earlier_generation_notice));
+}
+
+/// The order is removed last, so that a start after a crash continues.
+Status enter_generation(const FilePath& directory, const revision::Revision& later,
+                        ControlLog& log) {
+  Status status = order_generation(directory, later);
+  if (status) status = move_files_aside(directory, log);
+  if (status) status = revision::write_revision_file(directory, {encode_revision(later)});
+  if (status) discard_other_saved_states(directory, later.generation().id);
+  return status;
+}
+
+}  // namespace
+
+bool supersedes(const revision::Revision& later, const FilePath& directory) {
+  if (!later.recovery || revision::compare_ids(revision::read_history_ids(directory),
+                                               later.histories.value_or(revision::HistoryIds{})) ==
+                             revision::Kinship::Other)
+    return false;
+  if (const auto own = decided_revision(directory))
+    return later.generation().number > own->generation().number;
+  // A directory that has only lost its revision holds instances of that generation.
+  const std::optional<ClusterRecord> record = read_intact_record(directory);
+  return !record || std::ranges::none_of(record->objects, [&](const auto& log) {
+    return log.second.instance >= later.recovery->first_instance.value;
+  });
+}
+
+Status order_generation(const FilePath& directory, const revision::Revision& later) {
+  PARLEY_ASSERT(later.recovery.has_value());
+  if (Status made = directory.make_directory(); !made) return made;
+  return revision::write_checked_record(directory / next_generation_file, encode_revision(later));
+}
+
+Status enter_latest_generation(const std::vector<FilePath>& directories, ControlLog& log) {
+  std::optional<revision::Revision> latest;
+  for (const FilePath& directory : directories) {
+    for (const auto& known : {ordered_revision(directory), decided_revision(directory)}) {
+      if (known && known->recovery && (!latest || known->version > latest->version)) latest = known;
+    }
+  }
+  if (!latest) return {};
+  for (const FilePath& directory : directories) {
+    if (supersedes(*latest, directory)) {
+      if (Status entered = enter_generation(directory, *latest, log); !entered) return entered;
+    }
+    (directory / next_generation_file).discard();
+  }
+  return {};
+}
+
+}  // namespace parley::recover

@@ -1,0 +1,76 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/control/repair/provisional_store.h"
+
+#include <fmt/core.h>
+
+#include "apps/control/repair/history_monitor.h"
+#include "apps/control/revision/checked_record.h"
+#include "apps/service/coverage_mark.h"
+#include "core/kernel/recovery/object_history.h"
+
+namespace parley {
+namespace {
+
+constexpr std::string_view absent_founders_file = "founders";
+constexpr std::string_view stopped_for_rival = "an absent founder has another history";
+
+}  // namespace
+
+void ProvisionalStore::prepare(Boot& boot) {
+  known_ = stored_ = revision::read_checked_record<AbsentFounders>(environment_.directory() /
+                                                                   absent_founders_file);
+  if (!known_ || known_->rivals.empty()) return;
+  if (boot.founding == Founding::Forced) {
+    known_->absent -= std::exchange(known_->rivals, {});
+    return;
+  }
+  has_stopped_ = true;
+  for (const ObjectEntry& object : environment_.tables().deployment.objects) {
+    if (object.hosts().contains(environment_.self()))
+      boot.suspended[object.instance] = stopped_for_rival;
+  }
+}
+
+void ProvisionalStore::review(const PrincipalSet& foreign) {
+  if (known_ && known_->absent.empty() && known_ == stored_) return;
+  const Deployment& deployment = environment_.tables().deployment;
+  PrincipalSet founders;
+  PrincipalSet joined{environment_.self()};
+  for (const ObjectEntry& object : deployment.objects) {
+    if (history_id_on(environment_.kernel(), object.instance) == 0) continue;
+    const histories::ObjectHistory& history = *history_on(environment_.kernel(), object.instance);
+    founders |= history.founders();
+    joined |= history.state().joined;
+  }
+  // After an apply, the hosts include nodes that were no founders.
+  if (!known_ && (founders.empty() || deployment.revision > 0)) return;
+  if (!known_) known_ = {founders};
+  known_->absent -= joined | deployment.removed();
+  known_->rivals = (known_->rivals | foreign) & known_->absent;
+  const bool is_contested = !known_->rivals.empty();
+  if (is_contested && !has_stopped_) {
+    environment_.mark(CoverageMark::ProvisionalStoreStopped);
+    environment_.suspend_objects(stopped_for_rival);
+    has_stopped_ = true;
+  }
+  // The next review repeats a write that has failed.
+  if (known_ != stored_ &&
+      revision::write_checked_record(environment_.directory() / absent_founders_file, *known_))
+    stored_ = known_;
+  if (is_contested || known_ != stored_ || !std::exchange(has_stopped_, false)) return;
+  environment_.log(LogLevel::Warning,
+                   "no absent founder has another history any more, so this node serves again "
+                   "after a restart");
+  environment_.restart();
+}
+
+std::string ProvisionalStore::obstacle() const {
+  PARLEY_ASSERT(!rivals().empty());
+  return fmt::format(
+      "this store was founded without {0}, which has since appeared with another history. That is "
+      "probably the earlier store, so this node keeps its own data and does not serve; see \"Two "
+      "histories\" in docs/operating/histories.md",
+      environment_.names(rivals()));
+}
+
+}  // namespace parley

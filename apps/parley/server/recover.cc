@@ -1,0 +1,118 @@
+// SPDX-License-Identifier: Apache-2.0
+#include <fmt/core.h>
+
+#include <cstdio>
+#include <iostream>
+#include <thread>
+
+#include "apps/host/startup/failure.h"
+#include "apps/parley/server/change_client.h"
+#include "apps/parley/verbs/verb.h"
+#include "core/text/text.h"
+
+namespace parley::verbs {
+namespace {
+
+struct RecoverOptions {
+  std::string deployment;
+  std::string node;
+  bool is_confirmed = false;
+};
+
+void print_recovery_plan(const recover::RecoveryView& plan) {
+  std::vector<std::vector<std::string>> rows{{"OBJECT", "NODE", "COPY"}};
+  rows.insert(rows.end(), plan.copies.begin(), plan.copies.end());
+  std::size_t object_width = 0;
+  std::size_t node_width = 0;
+  for (const std::vector<std::string>& row : rows) {
+    object_width = std::max(object_width, row.at(0).size());
+    node_width = std::max(node_width, row.at(1).size());
+  }
+  for (const std::vector<std::string>& row : rows)
+    fmt::print("{:<{}}  {:<{}}  {}\n", row.at(0), object_width, row.at(1), node_width, row.at(2));
+  fmt::print("\n");
+  for (const std::string& action : plan.actions) fmt::print("{}\n", action);
+  fmt::print("\nWhat may be lost:\n");
+  for (const std::string& loss : plan.losses) fmt::print("  {}\n", loss);
+  fmt::print("\n");
+}
+
+/// The node restarts on the way, and answers nothing for a while.
+int follow_recovery(ChangeClient& client, const recover::RecoveryView& plan) {
+  using Clock = std::chrono::steady_clock;
+  Clock::time_point answered = Clock::now();
+  Clock::time_point changed = answered;
+  std::string detail;
+  std::string printed;
+  for (; Clock::now() - answered < 60s; std::this_thread::sleep_for(100ms)) {
+    const Result<recover::RecoveryView> own = client.recovery("progress");
+    const Result<revision::ChangeView> change = own ? client.current() : own.error();
+    if (!change) continue;
+    answered = Clock::now();
+    if (change->version >= plan.serving_version) {
+      fmt::print(
+          "The recovery has finished. `parley status` says healthy once all members are back.\n");
+      return exit_code::ok;
+    }
+    if (!own->failure.empty()) {
+      return fail(exit_code::check_failed,
+                  "the recovery was abandoned, and no data was changed: " + own->failure +
+                      ". Repeat the command, or restart the nodes that it has stopped");
+    }
+    const std::string& now = own->detail.empty() ? change->detail : own->detail;
+    if (std::exchange(detail, now) != now) changed = answered;
+    if (!detail.empty() && answered - changed > 2s && std::exchange(printed, detail) != detail)
+      fmt::print(stderr, "{}\n", printable(detail));
+  }
+  return fail(exit_code::undecided,
+              "the node no longer answers. Start it, and see `parley status`: a recovery that was "
+              "decided continues by itself");
+}
+
+int recover_cluster(const RecoverOptions& options) {
+  Result<ChangeClient> client = change_client_for(options.deployment, options.node);
+  if (!client) return fail(client.error());
+  if (const auto running = client->current(); !running) {
+    if (running.error().code != ErrorCode::Unavailable) return fail(running.error());
+    return fail(Error{ErrorCode::Unavailable,
+                      "no node runs on this machine. Start every node that still has its data, and "
+                      "run this command on the host of one of them, as its user"});
+  }
+  const Result<recover::RecoveryView> plan = client->recovery("plan");
+  if (!plan) return fail(plan.error());
+  print_recovery_plan(*plan);
+  if (!options.is_confirmed) {
+    fmt::print("Type yes to recover: ");
+    static_cast<void>(std::fflush(stdout));
+    if (std::string answer; !std::getline(std::cin, answer) || answer != "yes") {
+      if (std::cin.eof()) fmt::print("\n");
+      static_cast<void>(std::fflush(stdout));
+      return fail(Error{ErrorCode::Configuration, "nothing was changed"});
+    }
+  }
+  static_cast<void>(std::fflush(stdout));
+  const Result<recover::RecoveryView> begun =
+      client->recovery("begin", std::to_string(plan->digest));
+  return begun ? follow_recovery(*client, *begun) : fail(begun.error());
+}
+
+}  // namespace
+
+void add_recover(CLI::App& app, Action& action) {
+  CLI::App* verb = app.add_subcommand(
+      "recover", "Resume a cluster that has lost its majority, from the best surviving copy");
+  verb->footer(
+      "Example:\n  parley recover configs/kv.toml\n\n"
+      "Start every node that still has its data, and run this on the host of one of them. It "
+      "shows\n"
+      "what may be lost, and asks before it changes anything.\n"
+      "Exit status: 0 recovered, 1 abandoned, 3 not seen to finish, 69 no node answered,\n"
+      "78 refused or not confirmed.");
+  auto options = std::make_shared<RecoverOptions>();
+  verb->add_option("deployment", options->deployment, "Deployment file (TOML)")->required();
+  verb->add_option("-n,--node", options->node, "Node to ask (default: any on this machine)");
+  verb->add_flag("-y,--yes", options->is_confirmed, "Do not ask");
+  verb->callback([&action, options] { action = [options] { return recover_cluster(*options); }; });
+}
+
+}  // namespace parley::verbs
