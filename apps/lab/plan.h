@@ -48,10 +48,11 @@ enum class FaultClass : std::uint8_t {
   WrongDirectory,
   RebuiltPlugin,
   RestoreDrill,
+  FailedMinority,
 };
 
 /// In the order of FaultClass.
-inline constexpr std::array<std::string_view, 30> fault_names = {
+inline constexpr std::array<std::string_view, 31> fault_names = {
     "partition",
     "crash_restart",
     "pause",
@@ -82,6 +83,7 @@ inline constexpr std::array<std::string_view, 30> fault_names = {
     "wrong_directory",
     "rebuilt_plugin",
     "restore_drill",
+    "failed_minority",
 };
 
 constexpr bool is_storage_fault(FaultClass fault) {

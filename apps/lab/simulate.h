@@ -48,6 +48,10 @@ enum class OperatorMutation : std::uint8_t {
   IgnoresBackupCluster,
   TrustsVersions,  ///< A node runs whichever installed build has the right version.
   EarlierGuard,    ///< HistoryCheck::has_earlier_rules, which UnguardedRevision includes.
+  // These are faults of release 0.4.0. The ones above include the first.
+  FoundsByMajority,  ///< Whatever the file says.
+  WaitsAfterTornAppend,
+  LogBlocksNode,
 };
 
 struct SimulateOptions {

@@ -37,6 +37,8 @@ void ClusterFaults::inject(FaultClass fault, PrincipalId node, Duration length) 
       run_.narrate(node, "fault: a second cluster starts with the same backup directory");
       run_other_cluster(run_, {.seed = prng_.next(), .shares_backups = true});
       return;
+    case FaultClass::FailedMinority:
+      return;  // It comes after the other faults.
     default:
       return cut_power(fault, length);
   }
@@ -62,12 +64,31 @@ void ClusterFaults::cut_power(FaultClass fault, Duration length) {
   for (const PrincipalId node : run_.nodes.running()) {
     if (fault == FaultClass::BeyondMinority && prng_.below(4) == 0) continue;
     run_.nodes.hold(node, true);
-    if (fault == FaultClass::BeyondMinority && prng_.below(3) > 0)
-      run_.storage.damage(damages.at(prng_.below(damages.size())), node, prng_);
+    if (fault == FaultClass::BeyondMinority && prng_.below(3) > 0) {
+      const FaultClass damage = damages.at(prng_.below(damages.size()));
+      if (run_.storage.damage(damage, node, prng_) && damage == FaultClass::Wiped)
+        reinstall(node, length);
+    }
     if (const FaultClass damage = damages.at(prng_.below(damages.size())); run_.plan.has(damage))
       run_.storage.inject(damage, node, prng_);
     end_after(fault, draw_up_to(prng_, length), [this, node] { run_.nodes.release(node); });
   }
+}
+
+/// After an apply, an emptied host may get the file and the keys of its first bundle for a while.
+void ClusterFaults::reinstall(PrincipalId node, Duration length) {
+  SimulatedMachine& machine = run_.nodes.machine(node);
+  if (run_.document == 0 || node.value >= run_.tables.deployment.principals.size() ||
+      prng_.below(2) == 0)
+    return;
+  run_.narrate(node, "fault: it is installed from its first bundle");
+  machine.files.document = 0;
+  machine.has_first_keys = true;
+  end_after(FaultClass::BeyondMinority, length + 3s, [this, node, &machine] {
+    machine.files.document = run_.document;
+    machine.has_first_keys = false;
+    if (!run_.world.alive(node)) run_.nodes.stop(node, true);
+  });
 }
 
 void ClusterFaults::fail_disk(PrincipalId node, Duration length) {
@@ -283,7 +304,7 @@ void ClusterFaults::on_step_durable(PrincipalId node) {
 
 void ClusterFaults::finish(RunReport& report) {
   for (const FaultClass fault : std::set<FaultClass>{report.faults.begin(), report.faults.end()}) {
-    if (!is_cluster_fault(fault)) continue;
+    if (!is_cluster_fault(fault) || fault == FaultClass::FailedMinority) continue;
     report.checks.push_back({.name = "under " + std::string{name_of(fault)},
                              .evaluations = injected_[fault],
                              .unit = "fault",

@@ -28,6 +28,7 @@ class ClusterFaults final : public Workload {
  private:
   void end_after(FaultClass fault, Duration length, const SimulatedHosts::Task& end);
   void cut_power(FaultClass fault, Duration length);
+  void reinstall(PrincipalId node, Duration length);
   void fail_disk(PrincipalId node, Duration length);
   void diverge(PrincipalId node);
   void stay_away(PrincipalId node, Duration length);

@@ -19,7 +19,7 @@ const Object& MarkerWrites::inner_of(const Object& replicated) {
 void MarkerWrites::write(Prng& prng) {
   // The seed tells the keys of two clusters apart.
   const std::string key =
-      "operator" + std::to_string(run_.seed % 1'000) + '.' + std::to_string(++writes_);
+      prefix_ + std::to_string(run_.seed % 1'000) + '.' + std::to_string(++writes_);
   for (const ObjectEntry& object : run_.current->deployment.objects) {
     const std::optional<Bytes> method =
         write_of(inner_of(*run_.current->initial_state(object.instance)), key);

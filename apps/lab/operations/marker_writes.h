@@ -16,8 +16,9 @@ class MarkerWrites {
     Duration acknowledged_at;
   };
 
-  /// `run` outlives it.
-  explicit MarkerWrites(RunContext& run) : run_(run) {}
+  /// `run` outlives it. All keys begin with `prefix`.
+  explicit MarkerWrites(RunContext& run, std::string prefix = "operator")
+      : run_(run), prefix_(std::move(prefix)) {}
 
   /// Nullopt unless the object has the methods `set KEY VALUE` and `get KEY`.
   static std::optional<Bytes> write_of(const Object& object, const std::string& key);
@@ -34,6 +35,7 @@ class MarkerWrites {
 
  private:
   RunContext& run_;
+  std::string prefix_;
   std::uint64_t writes_ = 0;
   std::map<InstanceId, std::vector<Marker>> acknowledged_;
 };

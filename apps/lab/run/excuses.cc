@@ -42,6 +42,7 @@ bool votes_unnoticed(const RunContext& run, PrincipalId node, const DiskLoss& lo
   const histories::ObjectHistory* const history = history_on(kernel, object.id);
   const bool has_founded = history != nullptr && history->has_founded();
   if (has_founded && (loss.was_warned || reaches_damaged_member(run, loss, object))) return false;
+  if (has_founded && forbids_second_store(run)) return false;
   if (kernel.recovery_guard() != nullptr && kernel.recovery_guard()->loss()) return false;
   const PrincipalSet members = kernel.membership(object.id)->members;
   const ObjectEntry& entry = *run.current->deployment.object(object.id);
@@ -54,15 +55,12 @@ bool votes_unnoticed(const RunContext& run, PrincipalId node, const DiskLoss& lo
          ((members | entry.clients) & loss.witnesses & loss.in_reach).empty();
 }
 
-/// Whether a node with a sound disk has dropped a torn append, and still waits for its peers.
-bool waits_after_torn_append(const RunContext& run, const InstanceRoute& object) {
-  return std::ranges::any_of(
-      (object.hosts - run.storage.damaged()).members(), [&](PrincipalId node) {
-        if (run.world.machine(node, object.id) == nullptr) return false;
-        const Node& kernel = *run.world.kernel(node);
-        return kernel.participation(object.id) == Participation::Recovering &&
-               !kernel.recovery_guard()->has_unrepaired_loss();
-      });
+/// Whether the node has taken the damage to a synced append for a torn write.
+bool has_dismissed_synced_append(const RunContext& run, PrincipalId node, const DiskLoss& loss) {
+  const Node* const kernel = run.world.kernel(node);
+  return loss.found == DataLoss::LastAppend && loss.redundancy == Redundancy::Exceeded &&
+         kernel != nullptr && kernel->recovery_guard() != nullptr &&
+         kernel->recovery_guard()->has_dismissed_torn_append();
 }
 
 /// A rebuild needs a majority without its node, and so does the recovery of another member.
@@ -91,6 +89,17 @@ bool has_no_majority_state(const RunContext& run, const InstanceRoute& object) {
 
 }  // namespace
 
+bool forbids_second_store(const RunContext& run) {
+  const Deployment& first = run.tables.deployment;
+  if (first.founding == Deployment::FoundingRule::Majority) return false;
+  for (PrincipalId node{0}; node.value < first.principals.size(); ++node.value) {
+    if (!run.storage.losses().contains(node) && !run.storage.is_stray(node) &&
+        knows_cluster(run.nodes.machine(node).directory()))
+      return true;
+  }
+  return false;
+}
+
 std::optional<Excuse> find_excuse(const RunContext& run) {
   std::optional<Excuse> excuse;
   for (const InstanceRoute& object : run.objects()) {
@@ -108,16 +117,16 @@ std::optional<Excuse> find_excuse(const RunContext& run) {
         return std::nullopt;
       if (votes_unnoticed(run, node, loss, object))
         return Excuse{"no node in reach could know of a loss", true};
+      if (has_dismissed_synced_append(run, node, loss))
+        return Excuse{"a synced append was damaged before its sync mark was durable", true};
       if (loss.found == DataLoss::LastAppend && loss.redundancy == Redundancy::Exceeded &&
           ++last_appends >= majority(members))
-        return Excuse{"a majority lost its last append, which looks like a power failure", true};
+        return Excuse{"a majority lost a synced append before its sync mark was durable", true};
       if (loss.redundancy == Redundancy::MayStop) {
         excuse = {"a disk was lost while the members were too few or changing", false};
       } else if (loss.redundancy == Redundancy::Exceeded &&
                  run.storage.losses().size() + majority(members) > members) {
         excuse = {"more disks were damaged than the members tolerate", false};
-      } else if (waits_after_torn_append(run, object)) {
-        excuse = {"a torn append met the loss of another disk", false};
       }
     }
   }

@@ -13,6 +13,9 @@ struct Excuse {
   bool covers_safety;  ///< Otherwise the store may stop, but must still be right.
 };
 
+/// Whether the first file lets only all founders found a store, and one of them still has its data.
+bool forbids_second_store(const RunContext& run);
+
 /// Nullopt: everything is expected.
 std::optional<Excuse> find_excuse(const RunContext& run);
 

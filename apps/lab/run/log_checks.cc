@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/checkers/refinement/refinement_watch.h"
+#include "apps/lab/run/excuses.h"
 #include "apps/lab/run/workloads.h"
 #include "core/kernel/log_entry.h"
 
@@ -85,8 +86,11 @@ class LogChecks final : public Workload {
 
   void finish(RunReport& report) override {
     if (run_.plan.has(FaultClass::BeyondMinority)) run_.add_checks(report, {check_survivors()});
-    if (comparisons_ > 0)
-      run_.add_checks(report, {{.name = "one_history", .evaluations = comparisons_, .unit = "id"}});
+    if (comparisons_ == 0) return;
+    run_.add_checks(report, {{.name = "one_history", .evaluations = comparisons_, .unit = "id"}});
+    if (run_.tables.deployment.founding != Deployment::FoundingRule::Majority)
+      run_.add_checks(report,
+                      {{.name = "one_store_serves", .evaluations = comparisons_, .unit = "id"}});
   }
 
  private:
@@ -116,10 +120,10 @@ class LogChecks final : public Workload {
     ++comparisons_;
     const auto [id, first] = ids_.try_emplace(instance, history->id, node).first->second;
     if (id == history->id) return;
-    run_.violate(Violation{"one_history", "instance " + std::to_string(instance.value) +
-                                              ": expected the history of " + run_.name(first) +
-                                              ", found that " + run_.name(node) +
-                                              " has founded or joined a second one"});
+    run_.violate(Violation{forbids_second_store(run_) ? "one_store_serves" : "one_history",
+                           "instance " + std::to_string(instance.value) +
+                               ": expected the history of " + run_.name(first) + ", found that " +
+                               run_.name(node) + " has founded or joined a second one"});
   }
 
   RunContext& run_;

@@ -50,6 +50,10 @@ class Run final : private ClusterObserver {
       cluster_.machine(node).trusts_versions = mutation == OperatorMutation::TrustsVersions;
       cluster_.machine(node).asks_only_known_peers =
           mutation == OperatorMutation::AsksOnlyKnownPeers;
+      cluster_.machine(node).ignores_founding_key =
+          mutation != OperatorMutation::None && mutation <= OperatorMutation::FoundsByMajority;
+      cluster_.machine(node).dismisses_torn_appends =
+          mutation != OperatorMutation::WaitsAfterTornAppend;
     }
     cluster_.add(*this);
     add_workloads();
@@ -102,6 +106,8 @@ class Run final : private ClusterObserver {
     if (plan_.has_operator) add(std::make_unique<operations::SimulatedOperator>(run_, *faults_));
     add(std::make_unique<operations::FinalStates>(run_, !only_submits(simulator_, plan_)));
     add(make_health_checks(run_));
+    if (plan_.has(FaultClass::FailedMinority))
+      minority_ = add(make_failed_minority(run_, [this] { return all_done(minority_); }));
   }
 
   SimulatedCluster::Setting cluster_setting() {
@@ -202,7 +208,8 @@ class Run final : private ClusterObserver {
   void on_rebuilding(PrincipalId node) override { storage_.on_loss(node, DataLoss::Unbounded); }
 
   void on_logged(PrincipalId node, const std::string& message) override {
-    if (run_.script != nullptr && message.starts_with("fault: ")) last_fault_at_ = world_.now();
+    if ((run_.script != nullptr || is_calm_) && message.starts_with("fault: "))
+      last_fault_at_ = world_.now();
     if (simulator_.options().keeps_log)
       report_.log.push_back(std::to_string(world_.now() / 1ms) + " ms, " + run_.name(node) + ": " +
                             message);
@@ -229,8 +236,9 @@ class Run final : private ClusterObserver {
     poll_end();
   }
 
-  bool all_done() const {
-    return is_calm_ && std::ranges::all_of(workloads_, &Workload::is_done) &&
+  bool all_done(const Workload* except = nullptr) const {
+    const auto is_done = [&](const auto& each) { return each.get() == except || each->is_done(); };
+    return is_calm_ && std::ranges::all_of(workloads_, is_done) &&
            storage_.not_voting(faulty_).empty();
   }
 
@@ -343,6 +351,7 @@ class Run final : private ClusterObserver {
   std::vector<std::unique_ptr<Workload>> workloads_;
   ProgramWorkload* programs_ = nullptr;
   operations::ClusterFaults* faults_ = nullptr;
+  const Workload* minority_ = nullptr;
   std::optional<Excuse> excuse_;
   Duration last_fault_at_{};
   Duration instant_{};

@@ -72,8 +72,8 @@ Disk StorageFaults::after(FaultClass fault, PrincipalId node, Prng& prng) const 
   // A recent copy is the hardest to tell from the current one.
   if (fault == FaultClass::RolledBack)
     return disk.as_of(batches - 1 - (prng.below(batches) >> (3 * prng.below(2))));
-  // The store cannot tell damage to its last append from a torn write. After any other damage, the
-  // host sets it aside.
+  // Until its sync mark is durable, the store cannot tell damage to its last append from a torn
+  // write. After any other damage, the host sets it aside.
   return fault != FaultClass::LostFile && prng.below(2) == 0
              ? disk.with_store_as_of(batches - 1, DataLoss::LastAppend)
              : disk.with_store_as_of(0, DataLoss::Unbounded);
@@ -102,12 +102,12 @@ bool StorageFaults::inject(FaultClass fault, PrincipalId node, Prng& prng) {
   };
   if (fault == FaultClass::RolledBack && std::ranges::any_of(objects, was_alone)) return false;
   Disk disk = after(fault, node, prng);
-  // Without a renewal, the only repair is to put the disk back, which every peer must still expect.
-  const bool only_peers_know =
-      disk.loss() == DataLoss::None ||
-      (disk.loss() == DataLoss::LastAppend && !tables.deployment.isolates_loss &&
-       std::ranges::count(objects, OnDataLoss::Refuse, &InstanceRoute::on_data_loss) > 0);
-  if (only_peers_know && witnesses_of(node, disk).members() != peers_of(tables, node)) return false;
+  if (disk.loss() != DataLoss::Unbounded &&
+      witnesses_of(node, disk).members() != peers_of(tables, node)) {
+    if (disk.loss() == DataLoss::None) return false;
+    // Parley relies on the sync mark here. Only `damage` also strikes before that is durable.
+    disk = world_.disk(node).with_store_as_of(0, DataLoss::Unbounded);
+  }
   replace(node, std::move(disk));
   return true;
 }

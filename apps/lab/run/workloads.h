@@ -21,4 +21,8 @@ std::unique_ptr<Workload> make_advice_follower(RunContext& run);
 /// Checks that "healthy" is true, and that every condition clears in the end.
 std::unique_ptr<Workload> make_health_checks(RunContext& run);
 
+/// Lets a minority fail once the others are done, and checks that the store serves without it.
+std::unique_ptr<Workload> make_failed_minority(RunContext& run,
+                                               std::function<bool()> are_others_done);
+
 }  // namespace parley

@@ -28,6 +28,8 @@ constexpr auto rare_notes = std::to_array<std::string_view>({
     "condition_data_lost",    // The node exits within milliseconds.
     "condition_backup_late",  // No fault lasts for so long.
     "node_program_upgraded", "node_program_upgraded_at_start",  // all_kinds.sh reaches them.
+    // lost_majority_test.cc reaches these.
+    "node_provisional_store_stopped", "node_generation_entered", "node_member_readmitted",
     "node_copy_evicted",             // It needs two large copies and too little memory for both.
     "node_join_waits_for_revision",  // A peer must fail between its hint and its revision.
 });
@@ -147,8 +149,9 @@ TEST(NodeCoverageTest, AllWorkloadsTogetherReachEveryMark) {
   });
   marks.insert(marks.end(), {"advice_directory_put_back", "apply_plugin_upgraded"});
   std::set<std::string> unevaluated{
-      "linearizable",    "redis_user_rules",       "redis_invalidation", "restore_is_exact",
-      "healthy_is_true", "one_state_per_position", "copy_kept"};
+      "linearizable",     "redis_user_rules", "redis_invalidation",
+      "restore_is_exact", "healthy_is_true",  "one_state_per_position",
+      "copy_kept",        "majority_serves",  "one_store_serves"};
   for (std::size_t workload = 0; workload < workload_count; ++workload) {
     const CampaignReport& report = report_of(workload);
     marks = report.never_reached(marks);

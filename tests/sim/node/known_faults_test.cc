@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Faults of release 0.3.0 that random seeds must find. A row names only fault classes: each seed
-// draws the nodes, the times and the order. apps/lab/README.md describes the faults.
+// Faults of releases 0.3.0 and 0.4.0 that random seeds must find. A row names only fault classes:
+// each seed draws the nodes, the times and the order. apps/lab/README.md describes the faults.
 #include <gtest/gtest.h>
 
 #include <iostream>
@@ -18,15 +18,16 @@ struct KnownFault {
   std::vector<FaultClass> faults;
   std::string violation;            ///< A pattern for the check's name and its message.
   std::vector<std::string> events;  ///< The run's log must also have these, in this order.
-  /// It brings back a fault that is fixed. None: the fault is still in the product.
+  /// It brings back the fault.
   OperatorMutation mutation = OperatorMutation::None;
   std::uint32_t every_ticks = 6'000;
   std::string paxos_mutation{};  ///< In place of `mutation`: one of multi_paxos.
+  ServiceMutation service_mutation = ServiceMutation::None;  ///< Likewise.
 };
 
 constexpr std::uint32_t seldom = 1'000'000;  // Most faults then come at the steps of a change.
 
-std::vector<KnownFault> known_faults() {
+std::vector<KnownFault> faults_of_repairs() {
   using enum FaultClass;
   const std::string store = "apply/multi_paxos";
   return {
@@ -39,14 +40,14 @@ std::vector<KnownFault> known_faults() {
       {"one_lost_disk_after_handover",
        {store, store},
        {Wiped, LongAbsence, PowerFailure},
-       "^one_history: instance [2-9]",
+       "^one_(history|store_serves): instance [2-9]",
        {"stays away", "is applied", "keeps 0 of"},
        OperatorMutation::UnguardedRevision,
        seldom},
       {"grow_founds_second_store",
        {"node/one", "node/three"},
        {WrongFile, Partition},
-       "^one_history: instance 1",
+       "^one_(history|store_serves): instance 1",
        {},
        OperatorMutation::AnyNodeFounds},
       {"node_down_while_peers_replaced",
@@ -78,7 +79,7 @@ std::vector<KnownFault> known_faults() {
        OperatorMutation::EarlierGuard},
       {"program_backend_cuts_synced_vote",
        {"apply/program", "apply/program"},
-       {TruncatedFile, PowerFailure, LongAbsence},
+       {BeyondMinority, LongAbsence},
        "^agreement",
        {"shows damage"},
        OperatorMutation::EarlierGuard},
@@ -95,6 +96,49 @@ std::vector<KnownFault> known_faults() {
        {"a second cluster starts"},
        OperatorMutation::IgnoresBackupCluster},
   };
+}
+
+std::vector<KnownFault> faults_of_defaults() {
+  using enum FaultClass;
+  const std::string store = "apply/multi_paxos";
+  return {
+      {"empty_majority_serves",
+       {store},
+       {BeyondMinority},
+       "^one_store_serves",
+       {"keeps 0 of", "keeps 0 of"},
+       OperatorMutation::FoundsByMajority},
+      {"reinstalled_minority_splits",
+       {store, "apply/five_members"},
+       {BeyondMinority},
+       "^one_store_serves",
+       {"is applied", "first bundle", "first bundle"},
+       OperatorMutation::FoundsByMajority},
+      {"torn_append_and_dead_machine",
+       {store},
+       {FailedMinority},
+       "^majority_serves",
+       {"stays off", "recovering"},
+       OperatorMutation::WaitsAfterTornAppend},
+      {"blocked_log_freezes_node",
+       {store},
+       {FailedMinority},
+       "^majority_serves",
+       {"nobody reads its log"},
+       OperatorMutation::LogBlocksNode},
+      {.name = "one_full_disk_stops_writes",
+       .deployments = {store},
+       .faults = {FailedMinority},
+       .violation = "^majority_serves",
+       .events = {"stays full"},
+       .service_mutation = ServiceMutation::AnyReplicaVetoes},
+  };
+}
+
+std::vector<KnownFault> known_faults() {
+  std::vector<KnownFault> all = faults_of_repairs();
+  std::ranges::move(faults_of_defaults(), std::back_inserter(all));
+  return all;
 }
 
 bool shows(const RunReport& run, const KnownFault& fault) {
@@ -116,6 +160,7 @@ TEST_P(KnownFaultTest, IsFound) {
   // The check of the ADO model would end some runs before a client could see the damage.
   SimulateOptions options{.refinement = false,
                           .digest = false,
+                          .service_mutation = fault.service_mutation,
                           .operator_mutation = fault.mutation,
                           .properties = false,
                           .keeps_log = true};
@@ -134,8 +179,8 @@ TEST_P(KnownFaultTest, IsFound) {
   while (seed <= seeds_max && !shows(lab.simulator->run(plan, seed), fault)) ++seed;
   ASSERT_LE(seed, seeds_max);
   std::cout << fault.name << ": found at seed " << seed << '\n';
-  if (std::exchange(options.operator_mutation, {}) == OperatorMutation::None && module.empty())
-    return;
+  options.operator_mutation = {};
+  options.service_mutation = {};
   const SimulatedDeployment fixed = changing_cluster(fault.deployments, options);
   for (seed = std::max<std::uint64_t>(seed, 20); seed > 0; --seed) {
     const RunReport run = fixed.simulator->run(plan, seed);
