@@ -92,10 +92,13 @@ campaign_operator() {
 
 # Whole nodes under all workloads, faults and mistakes, while files are applied. A row has its share
 # of the seeds in percent, its first deployment, and those that it applies. Applying the first one
-# again renews the store. The rows get different seeds.
+# again renews the store. The rows get different seeds. A deployment is a file of tests/sim, or one
+# that `parley init` or `parley grow` has written.
 readonly node_rows=(
   "2 node/three node/chain node/replaced node/three"
-  "30 apply/multi_paxos apply/multi_paxos"
+  "14 init init"
+  "6 init grow"
+  "10 apply/multi_paxos apply/multi_paxos"
   "6 apply/multi_paxos apply/five_members apply/other_members"
   "17 apply/chain apply/multi_paxos"
   "17 apply/primary_backup apply/chain"
@@ -108,28 +111,42 @@ campaign_nodes() {
   local status=0
   compile build sim_node_test
   simulate_node_rows "${PARLEY_SIMULATE_SEEDS:-10000}" || status=1
-  build/bin/simulation_tests --area=sim/node --gtest_filter='*Found*' || status=1
+  PARLEY_ALL_SEEDS=1 build/bin/simulation_tests --area=sim/node \
+    --gtest_filter='*Found*:*RecoverTest*' || status=1
   return "$status"
+}
+
+node_row_file() {
+  if [[ $1 == */* ]]; then echo "tests/sim/$1.toml"; else echo "build/nodes/$1/parley.toml"; fi
+}
+
+generate_node_files() {
+  local hosts=127.0.0.1,127.0.0.2,127.0.0.3
+  rm -rf build/nodes && mkdir build/nodes
+  build/bin/parley init build/nodes/init --hosts $hosts >/dev/null
+  cp -r build/nodes/{init,grow}
+  build/bin/parley grow "$(node_row_file grow)" --hosts $hosts,127.0.0.4,127.0.0.5 >/dev/null
 }
 
 # simulate_node_rows SEEDS: prints each row, followed by its violations and their commands.
 simulate_node_rows() {
   local report=build/nodes.json first=${PARLEY_FIRST_SEED:-1} status=0
   local row share from applied name seeds plan options began
+  generate_node_files
   printf '%-22s %-52s %6s %8s %8s %10s\n' from to seeds seconds excused violations
   for row in "${node_rows[@]}"; do
     read -r share from applied <<<"$row"
     seeds=$((($1 * share + 99) / 100))
     plan=build/nodes_${from/\//_}.toml
     # An excused run lasts until its deadline, so a short one saves much time.
-    sed -e "s|^deployment = .*|deployment = \"../tests/sim/$from.toml\"|" \
+    sed -e "s|^deployment = .*|deployment = \"../$(node_row_file "$from")\"|" \
       -e 's/^hurt_ticks = .*/hurt_ticks = 5000\nexpect = { progress_after_heal_ticks = 30000 }/' \
       -e 's/ticks = \[0, 10000\]/ticks = [0, 5000]/' \
       tests/sim/node/plan.toml >"$plan"
     # The operator's script empties more disks in a run than a Byzantine backend tolerates.
     [[ ! $from =~ pbft|hotstuff ]] || sed -i 's/^operator = true/operator = false/' "$plan"
     options=(--first "$first" --seeds "$seeds" -d build/plugins -d build/fixtures/object_table)
-    for name in $applied; do options+=(--apply "tests/sim/$name.toml"); done
+    for name in $applied; do options+=(--apply "$(node_row_file "$name")"); done
     [[ $from != "$applied" ]] || options+=(--renew kv)
     began=$SECONDS
     build/bin/parley simulate "$plan" "${options[@]}" --no-digest \
