@@ -29,7 +29,7 @@ metadata:
   labels: {{- include "parley.labels" . | nindent 4 }}
 data:
   deployment.toml: | {{- $file | nindent 4 }}
-  {{- /* Pods of earlier charts follow this entry until they are replaced, and know no `founding`. */}}
+  {{- /* Pods of earlier charts know no `founding`, and follow this entry until they go. */}}
   parley.toml: | {{- regexReplaceAll "(?m)^founding = .*\n" $file "" | nindent 4 }}
   pods: |
     {{- range until (int .Values.replicas) }}
