@@ -62,9 +62,8 @@ NodeControl::~NodeControl() = default;
 Status NodeControl::prepare(Boot& boot) {
   if (Status noted = record_new_directory(environment_.directory(), boot); !noted) return noted;
   recovery_.histories().prepare(boot);
-  const Result<revision::SharedRevision> stored = latest_revision({environment_.directory()});
-  if (boot.founding && stored && *stored != nullptr &&
-      recover::founds_recovered_object(**stored, environment_.self()))
+  const Result<revision::Revision> stored = latest_revision({environment_.directory()});
+  if (boot.founding && stored && recover::founds_recovered_object(*stored, environment_.self()))
     boot.founding = Founding::Forced;
   if (Status noted = losses_->prepare(boot); !noted) return noted;
   divergence_->prepare(boot);

@@ -59,14 +59,14 @@ void ClusterRecovery::on_message(PrincipalId from, const RecoverMessage& message
   using Kind = RecoverMessage::Kind;
   const revision::SharedRevision& current = revisions_.reconciler().revision();
   if (message.kind == Kind::Revision) return on_later_revision(message.revision);
-  if (message.kind == Kind::AskRevision && current != nullptr && current->recovery)
+  if (message.kind == Kind::AskRevision && current->recovery)
     return send(from, {.kind = Kind::Revision, .revision = encode_revision(*current)});
   if (from != environment_.self() && revisions_.identity_guard().is_foreign(from)) return;
   if (message.kind == Kind::Report) return coordinator_.on_report(from, message);
   if (message.kind != Kind::Survey && message.kind != Kind::Stop) return;
   RecoverMessage report{
       .kind = Kind::Report, .recovery = message.recovery, .survivor = survivor_.answer(message)};
-  report.survivor.version = current == nullptr ? 0 : current->version;
+  report.survivor.version = current->version;
   send(from, report);
 }
 
@@ -98,8 +98,8 @@ void ClusterRecovery::on_later_revision(ByteView bytes) {
 /// The first running voter proposes, so that there are no rival proposals.
 void ClusterRecovery::readmit() {
   const revision::SharedRevision& current = revisions_.reconciler().revision();
-  if (current == nullptr || !current->recovery || current->step() != nullptr ||
-      !current->failure.empty() || is_readmitting_ || environment_.now() < readmit_at_)
+  if (!current->recovery || current->step() != nullptr || !current->failure.empty() ||
+      is_readmitting_ || environment_.now() < readmit_at_)
     return;
   const revision::Survey survey = revisions_.reconciler().last_survey();
   const std::vector<PrincipalId> voters = (current->voters & survey.live).members();
@@ -123,7 +123,6 @@ void ClusterRecovery::poll() {
 
 void ClusterRecovery::report(std::optional<InstanceId> only, Conditions& out) const {
   const revision::SharedRevision& current = revisions_.reconciler().revision();
-  if (current == nullptr) return;
   for (const revision::PlanStep& step : pending_restores(*current)) {
     const InstanceRoute* const route = environment_.tables().instance(step.instance);
     if (route == nullptr || !route->hosts.contains(environment_.self()) ||

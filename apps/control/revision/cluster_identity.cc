@@ -15,12 +15,11 @@ HistoryIds earliest_of(HistoryIds ids) {
 
 }  // namespace
 
-ClusterIdentity identity_of(const Revision* revision, HistoryIds hosted, std::uint64_t store) {
-  HistoryIds known =
-      revision == nullptr ? HistoryIds{} : revision->histories.value_or(HistoryIds{});
+ClusterIdentity identity_of(const Revision& revision, HistoryIds hosted, std::uint64_t store) {
+  HistoryIds known = revision.histories.value_or(HistoryIds{});
   known.insert(hosted.begin(), hosted.end());
   return {earliest_of(std::move(known)), earliest_of(std::move(hosted)), store,
-          revision != nullptr};
+          !revision.is_first()};
 }
 
 Kinship compare_ids(const HistoryIds& left, const HistoryIds& right) {

@@ -26,8 +26,7 @@ auto fields_of(MaybeConst<ClusterIdentity> auto& i) {
   return std::tie(i.known, i.hosted, i.store, i.has_revision);
 }
 
-/// `revision` is null before the first apply.
-ClusterIdentity identity_of(const Revision* revision, HistoryIds hosted, std::uint64_t store = 0);
+ClusterIdentity identity_of(const Revision& revision, HistoryIds hosted, std::uint64_t store = 0);
 
 enum class Kinship : std::uint8_t { Same, Other, Unknown };
 /// By the earliest instance that both know.

@@ -183,7 +183,7 @@ std::vector<std::string> RolloutPlanner::warnings() const {
     }
   }
   // Until the first apply, each node runs the files of its own host.
-  if (current_.number > 0) return lines;
+  if (!current_.is_first()) return lines;
   for (const ProgramEntry& program : running_.deployment.programs) {
     std::set<std::uint64_t> codes;
     for (const auto& [node, facts] : survey_.local) {

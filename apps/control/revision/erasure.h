@@ -17,7 +17,7 @@ enum class Erasure : std::uint8_t {
   SetAside,  ///< The revision is another cluster's, so none of its successors is evidence either.
 };
 
-/// `stored` may be null. `own` are the ids that the directory has recorded (cluster_identity.h).
-Erasure judge_erasure(InstanceId log, const Revision* stored, const HistoryIds& own);
+/// `own` are the ids that the directory has recorded (cluster_identity.h).
+Erasure judge_erasure(InstanceId log, const Revision& stored, const HistoryIds& own);
 
 }  // namespace parley::revision

@@ -9,7 +9,7 @@
 
 namespace parley::revision {
 
-bool IdentityGuard::refresh(const Revision* revision) {
+bool IdentityGuard::refresh(const Revision& revision) {
   const Node& kernel = environment_.kernel();
   const Tables& tables = kernel.tables();
   histories_.clear();
@@ -23,7 +23,7 @@ bool IdentityGuard::refresh(const Revision* revision) {
       guard != nullptr && (!histories_.empty() || guard->lineage().confirmed.number > 0);
   ClusterIdentity current =
       identity_of(revision, histories_, has_data ? guard->lineage().identity : 0);
-  const Generation generation = revision == nullptr ? Generation{} : revision->generation();
+  const Generation generation = revision.generation();
   if (std::exchange(generation_, generation) == generation && current == own_) return false;
   own_ = std::move(current);
   doubted_.clear();
@@ -120,13 +120,13 @@ const recovery::PeerMemory* IdentityGuard::memory_of(PrincipalId peer) const {
   return guard == nullptr ? nullptr : guard->memory_of(peer);
 }
 
-bool IdentityGuard::accepts(const Revision& offered, const Revision* current, PrincipalId peer) {
+bool IdentityGuard::accepts(const Revision& offered, const Revision& current, PrincipalId peer) {
   // Only a start can enter another generation (apps/control/recover/generation.h).
   if (offered.generation() != generation_) return false;
   const Kinship kinship = compare_ids(own_.known, offered.histories.value_or(HistoryIds{}));
   const auto deletes_unexpectedly = [&](InstanceId id) {
     return histories_.contains(id) &&
-           (current == nullptr || std::ranges::count(current->steps, id, &PlanStep::instance) == 0);
+           std::ranges::count(current.steps, id, &PlanStep::instance) == 0;
   };
   // A peer that has ever been empty may have fetched the revision from anywhere.
   const recovery::PeerMemory* const memory = memory_of(peer);

@@ -14,8 +14,8 @@ class IdentityGuard {
   /// `environment` outlives it.
   explicit IdentityGuard(NodeEnvironment& environment) : environment_(environment) {}
 
-  /// Takes in the node's current histories. `revision` may be null. True if `own` has changed.
-  bool refresh(const Revision* revision);
+  /// Takes in the node's current histories. True if `own` has changed.
+  bool refresh(const Revision& revision);
   const ClusterIdentity& own() const { return own_; }
   /// For hellos: `own`, followed by the generation if there has been a recovery.
   Bytes claim() const;
@@ -36,8 +36,8 @@ class IdentityGuard {
   /// The peers that run with the data of another cluster, or of another recovery of this one.
   PrincipalSet strangers() const;
   /// Whether the node may store or vote for a revision from this peer. One that deletes a log needs
-  /// evidence that it is this cluster's. `current` may be null.
-  bool accepts(const Revision& offered, const Revision* current, PrincipalId peer);
+  /// evidence that it is this cluster's.
+  bool accepts(const Revision& offered, const Revision& current, PrincipalId peer);
   /// Empty unless the node has met peers, and could place none of them in its own cluster.
   std::string conflict() const;
   /// Why no statement of the peer may reach the kernel; null if they may. The kernel itself tells

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/revision/node_settings.h"
 
+#include <array>
+
 #include "apps/control/revision/checked_record.h"
 
 namespace parley::revision {
@@ -9,6 +11,40 @@ constexpr std::string_view node_settings_file = "settings.own";
 
 auto fields_of(MaybeConst<NodeSettings> auto& s) {
   return std::tie(s.values, s.file, s.first, s.revision);
+}
+
+/// Every other key has SettingScope::Cluster.
+constexpr auto setting_scopes = std::to_array<std::pair<std::string_view, SettingScope>>({
+    {"link", SettingScope::Rule},
+    {"authentication", SettingScope::Rule},
+    {"non_repudiation", SettingScope::Rule},
+    {"dissemination", SettingScope::Rule},
+    {"resp.object", SettingScope::Reference},
+    {"resp.serve", SettingScope::Reference},
+    {"backup.objects", SettingScope::Reference},
+    {"backup.nodes", SettingScope::Reference},
+    {"plugins.call_limit", SettingScope::Restart},
+    {"check.refinement", SettingScope::Restart},
+    {"check.programs", SettingScope::Restart},
+    {"resp.clock_skew_max", SettingScope::Restart},
+    {"tls.ca_file", SettingScope::Certificate},
+    {"tls.certificate_file", SettingScope::Certificate},
+    {"tls.key_file", SettingScope::Certificate},
+    {"resp.tls_certificate_file", SettingScope::Certificate},
+    {"resp.tls_key_file", SettingScope::Certificate},
+    {"deployment.name", SettingScope::Node},
+    {"deployment.data_dir", SettingScope::Node},
+    {"keys.directory", SettingScope::Node},
+    // Another node must not choose the code that this one loads, or the files that it overwrites.
+    {"plugins.directories", SettingScope::Node},
+    {"trace.file", SettingScope::Node},
+});
+
+SettingScope scope_of_setting(const std::string& key) {
+  for (const auto& [name, scope] : setting_scopes) {
+    if (name == key) return scope;
+  }
+  return SettingScope::Cluster;
 }
 
 std::string setting_in(const SettingValues& values, const std::string& key) {
@@ -38,6 +74,35 @@ SettingKeys settings_changed_since(std::uint64_t number, const Revision& revisio
     if (changed_in > number) keys.insert(key);
   }
   return keys;
+}
+
+std::string verifier_in(const Revision& revision) {
+  return revision.applied ? revision.applied->password_verifier : "";
+}
+
+SettingValues with_password_of(const Revision& revision, SettingValues values) {
+  if (!verifier_in(revision).empty()) values[password_setting] = verifier_in(revision);
+  return values;
+}
+
+std::vector<SettingValues> settings_to_try(SettingValues own, const SettingValues& applied) {
+  std::vector<SettingValues> attempts;
+  const auto yield = [&](const std::function<bool(const std::string&)>& is_yielded) {
+    for (const std::string& key : differing_settings(own, applied)) {
+      if (is_yielded(key)) copy_setting(own, applied, key);
+    }
+    if (!own.contains("backup.directory"))
+      std::erase_if(own, [](const auto& each) { return each.first.starts_with("backup."); });
+    if (attempts.empty() || attempts.back() != own) attempts.push_back(own);
+  };
+  yield([](const std::string&) { return false; });
+  yield([](const std::string& key) { return scope_of_setting(key) == SettingScope::Reference; });
+  yield([](const std::string& key) { return scope_of_setting(key) == SettingScope::Rule; });
+  // A node may get its port in the change that ends its time as a Byzantine replica.
+  yield([&](const std::string& key) {
+    return key.starts_with("principals.") && key.ends_with(".resp") && !applied.contains(key);
+  });
+  return attempts;
 }
 
 void NodeSettings::take_edits(const SettingValues& file_now) {

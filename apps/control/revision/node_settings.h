@@ -12,9 +12,24 @@
 
 namespace parley::revision {
 
-/// Only the driver interprets keys and values. A key that is not set has its default.
+/// Only the driver interprets the values. A key that is not set has its default.
 using SettingValues = std::map<std::string, std::string>;
 using SettingKeys = std::set<std::string>;
+
+/// Not a key of the file. Its value is a verifier of the password in `auth_file_setting`.
+inline constexpr const char* password_setting = "resp.password";
+inline constexpr const char* auth_file_setting = "resp.auth_file";
+
+enum class SettingScope : std::uint8_t {
+  Cluster,      ///< An apply changes it on every node.
+  Rule,         ///< Likewise. A node's own value may not fit the nodes of another revision.
+  Reference,    ///< Likewise, because it names instances or nodes.
+  Restart,      ///< Likewise, at each node's next start.
+  Certificate,  ///< An apply only sets or removes it, because hosts may use different paths.
+  Node,         ///< Only the node's own file changes it.
+};
+
+SettingScope scope_of_setting(const std::string& key);
 
 /// Empty if the key is not set.
 std::string setting_in(const SettingValues& values, const std::string& key);
@@ -24,6 +39,13 @@ SettingKeys differing_settings(const SettingValues& left, const SettingValues& r
 
 /// The keys that revisions after `number` have changed, up to this one.
 SettingKeys settings_changed_since(std::uint64_t number, const Revision& revision);
+/// Empty if each node reads its own password file.
+std::string verifier_in(const Revision& revision);
+/// Adds the revision's password to the settings of its last document.
+SettingValues with_password_of(const Revision& revision, SettingValues values);
+/// A node's own values may not fit the nodes and instances of a file that it has not been given.
+/// It reads that file with the first of these that works. Each takes more from `applied`.
+std::vector<SettingValues> settings_to_try(SettingValues own, const SettingValues& applied);
 
 struct NodeSettings {
   SettingValues values{};  ///< What the node runs.
@@ -33,6 +55,10 @@ struct NodeSettings {
 
   static NodeSettings of_file(const SettingValues& file) { return {file, file, file}; }
 
+  /// Revision 0 changes no setting, because it is the node's own file.
+  bool has_followed(const Revision& other) const {
+    return other.is_first() || revision == other.number;
+  }
   /// Takes the keys that were edited since the node last read its file.
   void take_edits(const SettingValues& file_now);
   /// Takes the `changed` keys of a revision. Of the unread edits it takes only those that agree

@@ -51,7 +51,7 @@ class Planner {
              .instances = current_.instances,
              .deleted = current_.deleted,
              .reserved_through = current_.reserved_through,
-             .voters = current_.version == 0 ? survey_.voters : current_.voters,
+             .voters = current_.is_first() ? survey_.voters : current_.voters,
              .histories = current_.histories,
              .safeguards = current_.safeguards.value_or(Safeguards{}),
              .applied = current_.applied,
@@ -79,7 +79,7 @@ class Planner {
     const Document& before = current_.documents.back();
     if (document.is_proposal())
       document.plugins = pins_builds_ ? rollout_.pins() : pins_of_earlier_release(wanted_.plugins);
-    if (next_.steps.empty() && current_.number > 0 && current_.failure.empty() &&
+    if (next_.steps.empty() && !current_.is_first() && current_.failure.empty() &&
         !request_.changes_settings && before.content == document.content &&
         (running_.plugins == wanted_.plugins || before.plugins == document.plugins)) {
       return ChangePlan{.next = current_, .is_new = false, .warnings = std::move(warnings_)};

@@ -39,7 +39,7 @@ Reconciler::Reconciler(ObjectService& service, ReconcilerHost& host,
       stored_(registry_.decided()),
       stored_digest_(fingerprint(registry_.state().decided)),
       adopted_version_(registry_.version()) {
-  if (stored_ != nullptr || !registry_.state().proposal.empty()) wake();
+  if (!stored_->is_first() || !registry_.state().proposal.empty()) wake();
 }
 
 Duration Reconciler::now() const {
@@ -54,19 +54,18 @@ const Deployment& Reconciler::deployment() const {
 PrincipalSet Reconciler::live() const {
   const Duration since = now() - options_.silence_max;
   PrincipalSet nodes = peers_.heard_since(since) | PrincipalSet{self_};
-  if (started_at_ > since) {
-    nodes |= present_nodes(deployment()) - (stored_ ? stored_->excused : PrincipalSet{});
-  }
+  if (started_at_ > since) nodes |= present_nodes(deployment()) - stored_->excused;
   return nodes;
 }
 
 Electorate Reconciler::electorate() const {
-  const SharedRevision& decided = registry_.decided();
-  Electorate result = decided != nullptr
-                          ? electorate_of(deployment(), decided->voters)
-                          : first_electorate(deployment(), peers_.object_reports(heard()));
-  if (decided == nullptr)
+  Electorate result;
+  if (registry_.decided()->is_first()) {
+    result = first_electorate(deployment(), peers_.object_reports(heard()));
     result.own_basis = first_electorate(deployment(), {{self_, own_objects()}}).basis;
+  } else {
+    result = electorate_of(deployment(), registry_.decided()->voters);
+  }
   result.live = live();
   result.abstaining = peers_.with_standing(&Standing::abstains);
   return result;
@@ -102,27 +101,27 @@ void Reconciler::watch() {
   if (now() >= watched_until_) {
     report_at_ = {};
     // Only a voter has been hearing from all nodes.
-    if (stored_ != nullptr && !stored_->voters.contains(self_)) started_at_ = now();
+    if (!stored_->is_first() && !stored_->voters.contains(self_)) started_at_ = now();
   }
   watched_until_ = now() + 2 * options_.silence_max;
   wake();
 }
 
 void Reconciler::on_tick() {
-  if (submission_ || (stored_ == nullptr && !registry_.state().proposal.empty())) watch();
+  if (submission_ || (stored_->is_first() && !registry_.state().proposal.empty())) watch();
   is_ticking_ = registry_.version() > 0 || now() < watched_until_ || !surveys_.empty();
   if (!is_ticking_) return;
   timer_->start_after(options_.tick);
   adopt();
-  if (stored_ != nullptr && adopted_version_ == registry_.version()) {
+  if (!stored_->is_first() && adopted_version_ == registry_.version()) {
     const PrincipalSet agreeing = stored_->voters & peers_.at_version(stored_->version) & heard();
     runner_.run(*stored_, agreeing.size() >= majority(stored_->voters.size()));
   }
-  const bool is_busy = now() < watched_until_ || (stored_ && stored_->step() != nullptr);
+  const bool is_busy = now() < watched_until_ || stored_->step() != nullptr;
   if (!is_busy && now() < report_at_) return;
   report_at_ = now() + idle_ticks * options_.tick;
   send_reports();
-  if (stored_ != nullptr && stored_->step() != nullptr)
+  if (stored_->step() != nullptr)
     stalls_.observe(*stored_, peers_.verdict(*stored_, live()).detail, now());
   answer_surveys();
   registry_.retry(electorate());
@@ -153,10 +152,10 @@ void Reconciler::flush() {
 
 void Reconciler::on_stored(const SharedRevision& revision) {
   const Bytes value = encode_revision(*revision);
-  const std::uint64_t before = stored_ == nullptr ? 0 : stored_->version;
+  const std::uint64_t before = stored_->version;
   PARLEY_ASSERT(before < revision->version && revision->version <= registry_.version());
   if (revision->version > before + 1) service_.driver().mark(CoverageMark::RevisionSkipped);
-  if (stored_ != nullptr && stored_->voters != revision->voters)
+  if (!stored_->is_first() && stored_->voters != revision->voters)
     service_.driver().mark(CoverageMark::VotersChanged);
   stored_ = revision;
   stored_digest_ = fingerprint(value);
@@ -172,8 +171,7 @@ void Reconciler::on_stored(const SharedRevision& revision) {
 }
 
 void Reconciler::adopt() {
-  if (stored_ == nullptr || adopted_version_ == stored_->version) return;
-  if (is_adopting_ || now() < adopt_at_) return;
+  if (adopted_version_ == stored_->version || is_adopting_ || now() < adopt_at_) return;
   PARLEY_ASSERT(adopted_version_ < stored_->version);
   is_adopting_ = true;
   host_.adopt(stored_, false, [this, version = stored_->version](const Status& adopted) {
@@ -210,7 +208,7 @@ std::map<InstanceId, ObjectFacts> Reconciler::own_objects() const {
 }
 
 PeerReport Reconciler::own_report() {
-  PeerReport report{.version = stored_ == nullptr ? 0 : stored_->version, .digest = stored_digest_};
+  PeerReport report{.version = stored_->version, .digest = stored_digest_};
   const PeerTable::Verdict verdict = runner_.verdict(report.version);
   report.has_adopted = adopted_version_ == report.version;
   report.outcome = verdict.outcome;
@@ -238,7 +236,7 @@ void Reconciler::send_report(PrincipalId to, RegistryMessage::Kind kind, PeerRep
 void Reconciler::send_reports() {
   const PeerReport report = own_report();
   peers_.record(self_, report, now());
-  const bool asks = now() < watched_until_ || stored_ == nullptr;
+  const bool asks = now() < watched_until_ || stored_->is_first();
   const bool tells_all = asks || stored_->voters.contains(self_);
   const PrincipalSet nodes = tells_all ? present_nodes(deployment()) : stored_->voters;
   (nodes - PrincipalSet{self_}).for_each([&](PrincipalId node) {
@@ -254,7 +252,7 @@ bool Reconciler::is_of_other_cluster(PrincipalId from, const RegistryMessage& me
     const std::optional<PeerReport> report = decode_peer_report(message.payload);
     if (report && report->standing) identity->on_claim(from, report->standing->identity);
   } else if (const auto carried = decode_revision(message.payload);
-             carried && !identity->accepts(*carried, registry_.decided().get(), from)) {
+             carried && !identity->accepts(*carried, *registry_.decided(), from)) {
     return true;
   }
   return identity->is_foreign(from);
@@ -365,7 +363,7 @@ void Reconciler::answer_surveys() {
 }
 
 bool Reconciler::is_stuck() const {
-  if (stored_ == nullptr || stored_->step() == nullptr) return false;
+  if (stored_->step() == nullptr) return false;
   PrincipalSet working = heard() & peers_.running_version(stored_->version);
   if (const InstanceRecord* const changed = stored_->instance(stored_->step()->instance)) {
     for (const InstanceId id : {changed->id, changed->predecessor})
@@ -375,7 +373,7 @@ bool Reconciler::is_stuck() const {
 }
 
 void Reconciler::submit(const Revision& next, Done done) {
-  const bool amends = stored_ != nullptr && next.number == stored_->number;
+  const bool amends = next.number == stored_->number;
   const PrincipalSet checkers = next.nodes_in(NodeStage::Joined) - next.excused;
   Revision recording = next;
   peers_.record_histories(recording, heard());
@@ -383,7 +381,7 @@ void Reconciler::submit(const Revision& next, Done done) {
 }
 
 void Reconciler::cancel(const Done& done) {
-  if (stored_ == nullptr || stored_->step() == nullptr || stored_->is_cancelling) {
+  if (stored_->step() == nullptr || stored_->is_cancelling) {
     return service_.driver().post([done] { done({}); });
   }
   Revision next = *stored_;
@@ -403,7 +401,7 @@ void Reconciler::begin_submission(const Revision& next, const PrincipalSet& chec
                    names_of(trusted)};
   } else if (submission_) {
     refusal = {ErrorCode::Unavailable, is_proposing_message};
-  } else if (next.version != (stored_ == nullptr ? 0 : stored_->version) + 1) {
+  } else if (next.version != stored_->version + 1) {
     refusal = lost_to_another_version();
   } else if (!may_begin_ballot()) {
     refusal = {ErrorCode::Unavailable,
@@ -494,7 +492,7 @@ void Reconciler::coordinate() {
 }
 
 std::optional<Revision> Reconciler::next_version() const {
-  if (stored_ == nullptr) return std::nullopt;
+  if (stored_->is_first()) return std::nullopt;
   const std::optional<Revision> due = next_step_or_voters();
   if (!due && (stored_->step() != nullptr || adopted_version_ != stored_->version))
     return std::nullopt;
@@ -506,6 +504,7 @@ std::optional<Revision> Reconciler::next_version() const {
 
 std::optional<Revision> Reconciler::next_step_or_voters() const {
   const Revision& current = *stored_;
+  PARLEY_ASSERT(!current.voters.empty());
   const PlanStep* const step = current.step();
   if (current.is_cancelling && current.is_abandonable()) return after_failure(current, "cancelled");
   if (adopted_version_ != current.version) return std::nullopt;
@@ -537,7 +536,7 @@ std::optional<Revision> Reconciler::next_step_or_voters() const {
 }
 
 ChangeProgress Reconciler::progress() const {
-  if (stored_ == nullptr) return {};
+  if (stored_->is_first()) return {};
   const PeerTable::Verdict verdict = peers_.verdict(*stored_, live());
   ChangeProgress result{stored_, stored_->step() == nullptr && verdict.outcome == StepOutcome::Done,
                         verdict.detail, store_failure_.empty() ? adopt_failure_ : store_failure_};
@@ -554,7 +553,7 @@ ChangeProgress Reconciler::progress() const {
 }
 
 bool Reconciler::is_starting(InstanceId instance) const {
-  if (stored_ == nullptr || stored_->step() == nullptr || stored_->steps_done > 0) return false;
+  if (stored_->step() == nullptr || stored_->steps_done > 0) return false;
   return std::ranges::any_of(stored_->steps, [&](const PlanStep& step) {
     return step.kind == StepKind::Adopt && step.instance == instance;
   });

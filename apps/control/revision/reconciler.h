@@ -46,10 +46,10 @@ struct ReconcilerOptions {
 };
 
 struct ChangeProgress {
-  SharedRevision revision{};  ///< Null before the first apply.
-  bool is_settled = true;     ///< No step remains, and the live nodes run the revision.
-  std::string detail{};       ///< What the change is doing or waiting for.
-  std::string problem{};      ///< Why this node does not run the cluster's revision.
+  SharedRevision revision = revision_zero();
+  bool is_settled = true;  ///< No step remains, and the live nodes run the revision.
+  std::string detail{};    ///< What the change is doing or waiting for.
+  std::string problem{};   ///< Why this node does not run the cluster's revision.
 };
 
 /// It must live as long as the service's driver runs tasks.
@@ -57,7 +57,7 @@ class Reconciler {
  public:
   using Done = ReconcilerHost::Done;
 
-  /// Precondition: the node has booted with the revision in `stored`, if there is one.
+  /// Precondition: the node has booted with the revision in `stored`.
   Reconciler(ObjectService& service, ReconcilerHost& host, MemberChanger::Progress progress,
              RegistryState stored, const ReconcilerOptions& options = {});
 
@@ -76,7 +76,7 @@ class Reconciler {
   /// From the latest reports, without asking. They are current only during a `watch`.
   Survey last_survey() const { return peers_.survey(heard()); }
   const PeerTable& peers() const { return peers_; }
-  /// Null before the first apply.
+  /// Never null. The document of revision 0 is empty, because only the host has read it.
   const SharedRevision& revision() const { return stored_; }
   /// Whether the change in progress has added the instance, and still waits for nodes to start it.
   bool is_starting(InstanceId instance) const;

@@ -28,9 +28,8 @@ class Registry {
 
   explicit Registry(RegistryState stored);
 
-  /// Null before the first decision.
   const SharedRevision& decided() const { return decided_; }
-  std::uint64_t version() const { return decided_ == nullptr ? 0 : decided_->version; }
+  std::uint64_t version() const { return decided_->version; }
   const RegistryState& state() const { return state_; }
 
   /// Begins a new ballot for the next version. Another value may be chosen.
@@ -66,7 +65,7 @@ class Registry {
   bool learn(Bytes value);
 
   RegistryState state_;
-  SharedRevision decided_;
+  SharedRevision decided_ = revision_zero();
   std::optional<Attempt> attempt_;
   std::uint64_t highest_round_ = 0;
   std::map<PrincipalId, Bytes> claims_;  ///< The decisions that untrusted nodes have announced.

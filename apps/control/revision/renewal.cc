@@ -50,7 +50,7 @@ Result<ChangePlan> plan_renewal(const Revision& current, const Survey& survey,
   const auto has_other_programs = [&](const auto& node) {
     return node.second.program_codes != survey.local.begin()->second.program_codes;
   };
-  if (current.number == 0 && std::ranges::any_of(survey.local, has_other_programs))
+  if (current.is_first() && std::ranges::any_of(survey.local, has_other_programs))
     return refuse("the nodes run different code for a program");
   const Result<Contents> running = compose(current, read);
   if (!running) return running.error();
@@ -110,9 +110,9 @@ void Renewal::poll() {
     if (!object.is_byzantine() || environment_.now() >= renewed_at_ + pause_)
       damaged |= damaged_hosts(object, survey);
   }
-  if (damaged.empty() || (current != nullptr && current->step() != nullptr)) return due_at_.reset();
+  if (damaged.empty() || current->step() != nullptr) return due_at_.reset();
   const PrincipalSet voters =
-      current != nullptr ? current->voters : preferred_voters(deployment, survey.objects, {});
+      current->is_first() ? preferred_voters(deployment, survey.objects, {}) : current->voters;
   const std::vector<PrincipalId> order = (voters - damaged).members();
   const auto place = std::ranges::find(order, environment_.self());
   if (place == order.end() || is_requesting_) return;

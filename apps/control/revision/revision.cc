@@ -204,6 +204,10 @@ void Revision::erase(InstanceId id) {
   safeguards->cancelled.erase(id);
 }
 
+SharedRevision revision_zero(std::string content) {
+  return std::make_shared<const Revision>(Revision{.documents = {{std::move(content)}}});
+}
+
 Revision after_step(Revision revision) {
   const PlanStep& step = *revision.step();
   InstanceRecord* const instance = revision.instance(step.instance);

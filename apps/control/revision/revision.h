@@ -147,6 +147,9 @@ struct Revision {
   std::optional<CodeRollout> rollout{};      ///< Likewise.
   std::optional<ForcedRecovery> recovery{};  ///< Likewise.
 
+  /// Whether it is revision 0, on which the cluster has not decided. Each node has its own, and no
+  /// message and no file `revision` carries it.
+  bool is_first() const { return number == 0; }
   /// Null unless a change is in progress.
   const PlanStep* step() const {
     return failure.empty() && steps_done < steps.size() ? &steps[steps_done] : nullptr;
@@ -187,6 +190,9 @@ struct Revision {
 };
 
 using SharedRevision = std::shared_ptr<const Revision>;
+
+/// Revision 0 with this document. It lists no nodes or instances; first_revision adds those.
+SharedRevision revision_zero(std::string content = {});
 
 /// The next version, in which the current step is done. Precondition of both: there is a step.
 Revision after_step(Revision revision);

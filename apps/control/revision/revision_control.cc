@@ -46,8 +46,8 @@ RevisionControl::RevisionControl(NodeEnvironment& environment, const LostLogs& l
       delay_(environment.driver().make_timer([this] {
         for (auto& each : std::exchange(delayed_plans_, {})) reconciler_.survey(std::move(each));
       })) {
-  if (const SharedRevision& current = reconciler_.revision())
-    environment_.greeter().require_origin(current->origin_digest);
+  if (const Revision& current = *reconciler_.revision(); !current.is_first())
+    environment_.greeter().require_origin(current.origin_digest);
   poll();
 }
 
@@ -88,7 +88,7 @@ std::string RevisionControl::awaited_after_upgrade(Duration since_adoption) {
 
 IdentityGuard* RevisionControl::identity() {
   if (!environment_.guards_revisions()) return nullptr;
-  if (identity_.refresh(reconciler_.revision().get()) || !environment_.greeter().has_identity())
+  if (identity_.refresh(*reconciler_.revision()) || !environment_.greeter().has_identity())
     environment_.greeter().set_identity(identity_.claim());
   return &identity_;
 }
@@ -201,10 +201,8 @@ void RevisionControl::permit_member_change(InstanceId object, const PrincipalSet
 }
 
 PrincipalSet RevisionControl::members_to_add(InstanceId object) const {
-  PrincipalSet nodes;
   const SharedRevision& current = reconciler_.revision();
-  if (current == nullptr) return nodes;
-  nodes = current->returning_to(object);
+  PrincipalSet nodes = current->returning_to(object);
   for (std::size_t i = current->steps_done; i < current->steps.size(); ++i) {
     const PlanStep& step = current->steps[i];
     if (step.kind == StepKind::AddMember && step.instance == object) nodes |= step.nodes;
@@ -232,7 +230,6 @@ void RevisionControl::on_stored(const Revision& revision) {
 void RevisionControl::add_to(dashboard::NodeReport& report) const {
   report.unapplied_plugins = loader_.local_facts().unapplied_plugins;
   const ChangeProgress progress = reconciler_.progress();
-  if (progress.revision == nullptr) return;
   report.revision = progress.revision->number;
   report.change = change_in_words(*progress.revision);
   report.revision_refused = !progress.problem.empty();

@@ -31,7 +31,7 @@ class RevisionLoader {
   virtual void write_aside(std::function<Status()> write, Done done) = 0;
   /// As ReconcilerHost::adopt.
   virtual void adopt(SharedRevision revision, bool check_only, Done done) = 0;
-  /// `current` is null before the first apply.
+  /// `planning` gets revision_to_plan_from(current).
   virtual void plan(SharedRevision current, Planning planning, bool will_apply, Planned done) = 0;
   /// The tables of one document, for the code that wrote a program's log. It blocks.
   virtual Result<std::shared_ptr<const Tables>> tables_of(const Document& document) = 0;

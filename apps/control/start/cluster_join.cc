@@ -74,41 +74,41 @@ Result<std::string> ClusterJoin::attempt() {
   if (Status entered = recover::enter_latest_generation(local_directories_, environment_); !entered)
     return entered.error();
   if (peers_.empty()) return std::string{};
-  const Result<revision::SharedRevision> found = latest_revision({directory_});
+  const Result<revision::Revision> found = latest_revision({directory_});
   if (!found) return found.error();
-  const revision::SharedRevision& stored = *found;
-  const std::optional<PrincipalId> number = stored ? stored->node(name_) : std::nullopt;
+  const revision::Revision& stored = *found;
+  const std::optional<PrincipalId> number = stored.node(name_);
   const bool has_data =
-      (directory_ / "cluster.toml").is_file() && (stored != nullptr || !is_unused(directory_));
-  const bool must_wait = has_met_cluster_ || (stored != nullptr && !number);
+      (directory_ / "cluster.toml").is_file() && (!stored.is_first() || !is_unused(directory_));
+  const bool must_wait = has_met_cluster_ || (!stored.is_first() && !number);
   const Hints hints = ask(has_data && !must_wait ? 300ms : 2s);
   // A node records the ids just after it has joined, so until then it knows its cluster no better
   // than an empty one.
   const bool lacks_ids =
       read_contact(directory_) == Contact::Made && revision::read_history_ids(directory_).empty();
-  if (stored == nullptr && (!has_data || lacks_ids)) {
+  if (stored.is_first() && (!has_data || lacks_ids)) {
     std::string reason = conflict_among(hints);
     if (reason.empty() && !has_data) reason = why_empty_node_waits(hints);
     if (!reason.empty()) return wait(CoverageMark::JoinWaitsForPeers, reason);
   }
   const std::optional<ClusterHint> hint =
-      latest_of(hints, has_data && (stored == nullptr || number));
+      latest_of(hints, has_data && (stored.is_first() || number));
   const std::optional<PrincipalId> listed = hint ? number_in(*hint) : std::nullopt;
   // After it has booted, the node can learn only from the peers that its revision names. And it
   // may not get that far with code that it lacks, or that kills it.
   const bool keeps_revision =
       hint && number &&
-      (hint->revision < stored->number ||
-       (listed == number && hint->principals.size() <= stored->nodes.size() &&
-        !stored->changes_code()));
-  const bool needs_none = hint && hint->revision == 0 && stored == nullptr &&
+      (hint->revision < stored.number ||
+       (listed == number && hint->principals.size() <= stored.nodes.size() &&
+        !stored.changes_code()));
+  const bool needs_none = hint && hint->revision == 0 && stored.is_first() &&
                           (has_data || listed || only_adds_nodes(*hint));
   if (needs_none && !has_data) {
     if (Status prepared = prepare_first_boot(hints); !prepared) return prepared.error();
   }
   if ((!hint && !must_wait) || keeps_revision || needs_none) return std::string{};
   has_met_cluster_ = true;
-  if (!hint && stored == nullptr) {
+  if (!hint && stored.is_first()) {
     return wait(CoverageMark::JoinWaitsForPeers,
                 "no peer in this node's file answers any more. If they have been replaced, copy "
                 "the current file and keys to this host, and restart the node");
@@ -117,7 +117,7 @@ Result<std::string> ClusterJoin::attempt() {
     return wait(CoverageMark::JoinWaitsForApply,
                 "the cluster does not list this node; waiting for `parley apply` to add it");
   }
-  return take_revision(*hint, *listed, stored.get());
+  return take_revision(*hint, *listed, stored);
 }
 
 /// The hints that a trusted peer gives, or enough others.
@@ -217,11 +217,10 @@ bool ClusterJoin::runs_other_document(const ClusterHint& hint) const {
 }
 
 Result<std::string> ClusterJoin::take_revision(const ClusterHint& hint, PrincipalId listed,
-                                               const revision::Revision* stored) {
+                                               const revision::Revision& stored) {
   const Result<revision::SharedRevision> fetched = environment_.fetch(hint, listed);
-  const std::optional<PrincipalId> number = stored ? stored->node(name_) : std::nullopt;
-  const bool is_later = fetched && *fetched != nullptr &&
-                        (stored == nullptr || (*fetched)->version > stored->version);
+  const std::optional<PrincipalId> number = stored.node(name_);
+  const bool is_later = fetched && *fetched != nullptr && (*fetched)->version > stored.version;
   if (!is_later && number == listed) return std::string{};
   if (!fetched) return fetched.error();
   if (!is_later) {
@@ -235,8 +234,8 @@ Result<std::string> ClusterJoin::take_revision(const ClusterHint& hint, Principa
     if (entered) entered = recover::enter_latest_generation(local_directories_, environment_);
     return entered ? Result<std::string>{std::string{}} : entered.error();
   }
-  const bool is_of_rival_recovery = stored != nullptr && stored->generation() != later.generation();
-  if ((stored == nullptr || number) && (is_of_rival_recovery || is_other_clusters(later, stored))) {
+  const bool is_of_rival_recovery = !stored.is_first() && stored.generation() != later.generation();
+  if ((stored.is_first() || number) && (is_of_rival_recovery || is_other_clusters(later, stored))) {
     environment_.mark(CoverageMark::OtherClustersRevisionIgnored);
     environment_.log(LogLevel::Warning,
                      "a peer has a revision that this node's data does not show to be its "
@@ -249,7 +248,7 @@ Result<std::string> ClusterJoin::take_revision(const ClusterHint& hint, Principa
     status = set_aside(".removed." + std::to_string(later.number),
                        "the data from before the node's removal");
     if (status) environment_.mark(CoverageMark::RemovedDirectorySetAside);
-  } else if (stored == nullptr && is_unused(directory_)) {
+  } else if (stored.is_first() && is_unused(directory_)) {
     status = set_unused_aside();
   }
   if (status) status = revision::write_revision_file(directory_, {encode_revision(later)});
@@ -293,7 +292,7 @@ bool ClusterJoin::only_adds_nodes(const ClusterHint& hint) const {
 /// In doubt, a revision that deletes a log is left to IdentityGuard, if the node can boot without
 /// it.
 bool ClusterJoin::is_other_clusters(const revision::Revision& fetched,
-                                    const revision::Revision* stored) const {
+                                    const revision::Revision& stored) const {
   const revision::HistoryIds own =
       revision::identity_of(stored, revision::read_history_ids(directory_)).known;
   const revision::Kinship kinship =
@@ -306,7 +305,7 @@ bool ClusterJoin::is_other_clusters(const revision::Revision& fetched,
   };
   if (record && std::ranges::none_of(record->objects, is_deleted)) return false;
   if (!own.empty()) return true;
-  if (stored != nullptr) return !stored->histories;
+  if (!stored.is_first()) return !stored.histories;
   // Only a directory of an earlier release can have a history without a file that says so.
   return read_contact(directory_) == Contact::Unknown && fits_file();
 }
@@ -314,8 +313,8 @@ bool ClusterJoin::is_other_clusters(const revision::Revision& fetched,
 /// Whether the directory is that of an earlier node of this name, which may have missed its
 /// removal.
 bool ClusterJoin::was_removed(const revision::Revision& fetched,
-                              const revision::Revision* stored) const {
-  if (stored != nullptr) return stored->node(name_) != fetched.node(name_);
+                              const revision::Revision& stored) const {
+  if (!stored.is_first()) return stored.node(name_) != fetched.node(name_);
   const std::optional<ClusterRecord> record = read_intact_record(directory_);
   return record && std::ranges::count(fetched.nodes, name_, &revision::NodeRecord::name) > 1 &&
          std::ranges::count(record->principals, ' ') <
@@ -354,8 +353,7 @@ Bytes RevisionFetch::question() const {
 void RevisionFetch::on_message(PrincipalId from, ByteView bytes) {
   if (auto document = first_document_in(bytes);
       document && revision::electorate_of(hinted_, {}).trusted.contains(from)) {
-    first_ = std::make_shared<const revision::Revision>(
-        revision::Revision{.documents = {{*std::move(document)}}});
+    first_ = revision::revision_zero(*std::move(document));
   }
   const auto message = revision::decode_registry_message(bytes);
   if (message && message->kind == revision::RegistryMessage::Kind::Decided)
@@ -365,7 +363,7 @@ void RevisionFetch::on_message(PrincipalId from, ByteView bytes) {
 revision::SharedRevision RevisionFetch::result() const {
   if (hinted_.revision == first_document_revision) return first_;
   const revision::SharedRevision& found = registry_.decided();
-  const bool fits = found != nullptr && found->number >= hinted_.revision &&
+  const bool fits = found->number >= hinted_.revision &&
                     found->node(hinted_.principals[self_.value].name) == self_;
   return fits ? found : nullptr;
 }

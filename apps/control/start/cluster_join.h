@@ -49,13 +49,13 @@ class ClusterJoin {
   Status prepare_first_boot(const Hints& hints) const;
   bool runs_other_document(const ClusterHint& hint) const;
   Result<std::string> take_revision(const ClusterHint& hint, PrincipalId listed,
-                                    const revision::Revision* stored);
+                                    const revision::Revision& stored);
   bool has_durable_object() const;
   bool fits_file() const;
   std::optional<PrincipalId> number_in(const ClusterHint& hint) const;
   bool only_adds_nodes(const ClusterHint& hint) const;
-  bool is_other_clusters(const revision::Revision& fetched, const revision::Revision* stored) const;
-  bool was_removed(const revision::Revision& fetched, const revision::Revision* stored) const;
+  bool is_other_clusters(const revision::Revision& fetched, const revision::Revision& stored) const;
+  bool was_removed(const revision::Revision& fetched, const revision::Revision& stored) const;
   Status set_aside(const std::string& suffix, const std::string& what) const;
   Status set_unused_aside() const;
   std::string wait(CoverageMark mark, const std::string& reason);

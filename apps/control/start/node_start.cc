@@ -1,14 +1,18 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/start/node_start.h"
 
+#include "apps/control/code/code_record.h"
 #include "apps/control/code/frozen_marker.h"
+#include "apps/control/recover/generation.h"
 #include "apps/control/repair/divergence_record.h"
 #include "apps/control/repair/log_witness.h"
 #include "apps/control/repair/recovery_steps.h"
+#include "apps/control/revision/compose.h"
 #include "apps/control/revision/erasure.h"
 #include "apps/control/revision/revision_file.h"
 #include "apps/control/start/first_contact.h"
 #include "apps/control/start/first_document.h"
+#include "apps/control/start/greeter.h"
 #include "core/kernel/recovery/policy.h"
 
 namespace parley {
@@ -35,39 +39,111 @@ Status check_needs_no_revision(const std::vector<FilePath>& directories) {
   return {};
 }
 
-}  // namespace
-
-Result<revision::SharedRevision> latest_revision(const std::vector<FilePath>& directories) {
-  revision::SharedRevision latest;
-  for (const FilePath& directory : directories) {
-    const Result<revision::RegistryState> state = revision::read_revision_file(directory);
-    if (!state) return state.error();
-    std::optional<revision::Revision> found = revision::decode_revision(state->decided);
-    if (!found || (latest != nullptr && found->version <= latest->version)) continue;
-    latest = std::make_shared<const revision::Revision>(*std::move(found));
-  }
-  return latest;
-}
-
-Result<revision::SharedRevision> revision_to_start(const std::vector<FilePath>& directories) {
-  Result<revision::SharedRevision> stored = latest_revision(directories);
-  if (!stored || *stored != nullptr) return stored;
-  if (Status plain = check_needs_no_revision(directories); !plain) return plain.error();
-  return stored;
-}
-
 Status keep_document(const FilePath& directory, const std::string& content) {
   const Result<std::string> kept = kept_document(directory).read();
   return kept && *kept == content ? Status{} : kept_document(directory).replace(view_of(content));
 }
 
-std::optional<std::string> document_in_place_of(const std::optional<ClusterRecord>& of_file,
-                                                const FilePath& directory) {
-  const Result<std::string> kept = kept_document(directory).read();
-  // A directory that knows of no history may have been made from a wrong file.
-  if (!knows_cluster(directory)) return read_fetched_document(directory);
-  const bool fits = of_file && check_directory(directory, *of_file);
-  return kept && !fits ? std::optional{*kept} : std::nullopt;
+}  // namespace
+
+Result<revision::Revision> latest_revision(const std::vector<FilePath>& directories) {
+  revision::Revision latest = *revision::revision_zero();
+  for (const FilePath& directory : directories) {
+    const Result<revision::RegistryState> state = revision::read_revision_file(directory);
+    if (!state) return state.error();
+    std::optional<revision::Revision> found = revision::decode_revision(state->decided);
+    if (found && found->version > latest.version) latest = *std::move(found);
+  }
+  return latest;
+}
+
+std::optional<revision::NodeSettings> first_node_settings(
+    const std::vector<FilePath>& directories) {
+  for (const FilePath& directory : directories) {
+    if (auto record = revision::read_node_settings(directory)) return record;
+  }
+  return std::nullopt;
+}
+
+Result<StoredStart> open_for_start(
+    const std::vector<FilePath>& directories,
+    const std::function<DocumentSummary(const std::string& content)>& summarize, ControlLog& log) {
+  PARLEY_ASSERT(!directories.empty());
+  // A file with errors may list nodes of other machines, which must get no directory here.
+  std::vector<FilePath> present = directories;
+  std::erase_if(present, [](const FilePath& each) { return !each.is_directory(); });
+  if (Status entered = recover::enter_latest_generation(present, log); !entered)
+    return entered.error();
+  const Result<revision::Revision> latest = latest_revision(directories);
+  if (!latest) return latest.error();
+  StoredStart stored{.revision = std::make_shared<const revision::Revision>(*latest),
+                     .applied = summarize(latest->documents.back().content),
+                     .settings = first_node_settings(directories),
+                     .knows_cluster = knows_cluster(directories.front())};
+  for (const revision::PastRevision& past : revision::read_history(directories.front())) {
+    if (past.number < latest->number)
+      stored.earlier_settings.push_back(summarize(past.content).settings);
+  }
+  if (!latest->is_first()) return stored;
+  if (Status plain = check_needs_no_revision(directories); !plain) return plain.error();
+  if (const auto kept = kept_document(directories.front()).read()) stored.kept = summarize(*kept);
+  if (const auto fetched = read_fetched_document(directories.front()))
+    stored.fetched = summarize(*fetched);
+  return stored;
+}
+
+bool fits_directory(const FilePath& directory, const Tables& tables, PrincipalId self,
+                    const ClusterRecord& wanted, const ProgramCodes::ReadTables& read) {
+  const auto has_its_code = [&](const ObjectEntry& object) {
+    return is_marked_frozen(directory, object.storage_name()) ||
+           check_recorded_code(directory, tables, object).ok();
+  };
+  return std::ranges::all_of(tables.deployment.objects, has_its_code) &&
+         ProgramCodes::check(directory, tables, self, read).ok() &&
+         check_directory(directory, wanted).ok();
+}
+
+void log_reason(const std::optional<StartReason>& reason, ControlLog& log) {
+  if (!reason) return;
+  log.mark(reason->mark);
+  log.log(LogLevel::Warning, reason->text);
+}
+
+Status catch_up_directory(const FilePath& directory, const revision::Revision& latest,
+                          ControlLog& log) {
+  PARLEY_ASSERT(!latest.is_first());
+  // An outdated file may omit the node, so that open_for_start has not seen its directory.
+  if (recover::supersedes(latest, directory)) {
+    const Status ordered = recover::order_generation(directory, latest);
+    return ordered ? recover::enter_latest_generation({directory}, log) : ordered;
+  }
+  const Result<revision::Revision> known = latest_revision({directory});
+  if (known && known->version >= latest.version) return {};
+  return revision::write_revision_file(directory, {encode_revision(latest)});
+}
+
+Status record_running(const FilePath& directory, const revision::Revision& running,
+                      const revision::NodeSettings& settings, const revision::PluginPins& builds,
+                      const std::optional<revision::PastRevision>& first) {
+  PARLEY_ASSERT(settings.has_followed(running));
+  if (Status written = revision::write_node_settings(directory, settings); !written) return written;
+  if (running.is_first()) return keep_document(directory, running.documents.back().content);
+  const Status added = first ? add_to_history(directory, *first) : Status{};
+  return added ? add_to_history(directory, past_revision_of(running, builds)) : added;
+}
+
+Result<revision::Revision> revision_to_plan_from(const revision::Revision& decided,
+                                                 const revision::Revision& running,
+                                                 const Tables& tables,
+                                                 const revision::PluginPins& builds) {
+  if (!decided.is_first()) return decided;
+  if (running.number > decided.number)
+    return Error{ErrorCode::Unavailable, "the cluster has changed meanwhile; repeat the command"};
+  revision::Revision first =
+      revision::first_revision(tables.deployment, running.documents.back().content);
+  first.origin_digest = instances_digest(tables);
+  first.documents.back().plugins = revision::pins_of_earlier_release(builds);
+  return first;
 }
 
 Result<Founding> founding_rule(const Deployment& file, bool is_forced,
@@ -156,7 +232,7 @@ Status erase_deleted_logs(const FilePath& directory, ClusterRecord& record,
     return std::ranges::count(record.deleted, InstanceId{each.second.instance}) > 0;
   };
   if (std::ranges::none_of(record.objects, is_deleted)) return {};
-  const Result<revision::SharedRevision> stored = latest_revision({directory});
+  const Result<revision::Revision> stored = latest_revision({directory});
   if (!stored) return stored.error();
   const revision::HistoryIds own = revision::read_history_ids(directory);
   const auto before = record.objects;
@@ -165,7 +241,7 @@ Status erase_deleted_logs(const FilePath& directory, ClusterRecord& record,
     // The node's recorded ids will follow the revision, so only this file preserves the doubt.
     const FilePath marker = directory / (name + ".kept");
     if (!is_deleted(each) || !marker.is_missing()) continue;
-    const revision::Erasure verdict = judge_erasure(InstanceId{log.instance}, stored->get(), own);
+    const revision::Erasure verdict = judge_erasure(InstanceId{log.instance}, *stored, own);
     if (verdict == revision::Erasure::Keep) continue;
     const bool erases = verdict == revision::Erasure::Erase;
     if (Status done = erases ? erase(log) : marker.replace(view_of(kept_log_notice)); !done)

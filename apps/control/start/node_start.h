@@ -4,24 +4,44 @@
 // other tables.
 #pragma once
 
-#include "apps/control/revision/revision.h"
+#include "apps/control/code/program_codes.h"
+#include "apps/control/control_log.h"
+#include "apps/control/revision/revision_history.h"
 #include "apps/control/start/cluster_record.h"
+#include "apps/control/start/start_choice.h"
 #include "core/kernel/node.h"
 
 namespace parley {
 
-/// The latest revision in these directories of nodes. Null: `parley apply` has never run there.
-Result<revision::SharedRevision> latest_revision(const std::vector<FilePath>& directories);
-/// The same for nodes that start together. Null: they may start from their file alone.
-Result<revision::SharedRevision> revision_to_start(const std::vector<FilePath>& directories);
+/// The latest revision in these directories of nodes.
+Result<revision::Revision> latest_revision(const std::vector<FilePath>& directories);
+/// The first record of settings that these directories have.
+std::optional<revision::NodeSettings> first_node_settings(const std::vector<FilePath>& directories);
 
-/// Until its first revision, a node keeps the document that it runs. It starts from that if its
-/// file has been edited for an apply, and no longer fits its data.
-Status keep_document(const FilePath& directory, const std::string& content);
-/// Nullopt if `of_file` fits the directory, or if no document is kept. `of_file` is nullopt if the
-/// node cannot run its file at all.
-std::optional<std::string> document_in_place_of(const std::optional<ClusterRecord>& of_file,
-                                                const FilePath& directory);
+/// What choose_start needs from the directories of nodes that start together. It first completes a
+/// `parley recover` in them, so a command that only reads must not call it.
+Result<StoredStart> open_for_start(
+    const std::vector<FilePath>& directories,
+    const std::function<DocumentSummary(const std::string& content)>& summarize, ControlLog& log);
+/// Whether the node could claim its directory for these tables, and their code may read its logs.
+bool fits_directory(const FilePath& directory, const Tables& tables, PrincipalId self,
+                    const ClusterRecord& wanted, const ProgramCodes::ReadTables& read);
+void log_reason(const std::optional<StartReason>& reason, ControlLog& log);
+/// The nodes of a process run one version, so each must have stored it before it boots.
+Status catch_up_directory(const FilePath& directory, const revision::Revision& latest,
+                          ControlLog& log);
+/// Stores what the next start needs to know of this one. `first` is revision 0 if this process has
+/// run it.
+Status record_running(const FilePath& directory, const revision::Revision& running,
+                      const revision::NodeSettings& settings, const revision::PluginPins& builds,
+                      const std::optional<revision::PastRevision>& first);
+
+/// The revision from which a node plans a change of `decided`, while it runs `running` as `tables`
+/// with these `builds`. It completes revision 0, which only the node itself knows.
+Result<revision::Revision> revision_to_plan_from(const revision::Revision& decided,
+                                                 const revision::Revision& running,
+                                                 const Tables& tables,
+                                                 const revision::PluginPins& builds);
 
 /// `keyed_nodes` are those for which the node has keys. If its file omits one, the file may be
 /// outdated, and a majority of its nodes may be a minority of the cluster.

@@ -85,14 +85,14 @@ class LocalArchive final : public DeploymentArchive {
 
   /// Instances that a change has not reached yet still run an earlier document.
   std::optional<ArchivedFiles> read_documents() const {
-    const Result<revision::SharedRevision> stored = latest_revision({directory_});
+    const Result<revision::Revision> stored = latest_revision({directory_});
     if (!stored) return std::nullopt;
     ArchivedFiles files;
-    if (*stored == nullptr) {
+    if (stored->is_first()) {
       const Result<std::string> kept = (directory_ / "revision.0").read();
       return kept && add_document(files, {}, *kept) ? std::optional{files} : std::nullopt;
     }
-    const std::vector<revision::Document>& documents = (*stored)->documents;
+    const std::vector<revision::Document>& documents = stored->documents;
     for (std::size_t i = 0; i < documents.size(); ++i) {
       const std::string folder = i + 1 < documents.size() ? "earlier." + std::to_string(i + 1) : "";
       if (!add_document(files, folder, documents[i].content)) return std::nullopt;

@@ -155,8 +155,7 @@ void add_backup_metrics(MetricsText& out, const BackupMonitor& monitor) {
 }
 
 void add_revision_metrics(MetricsText& out, const revision::ChangeProgress& progress) {
-  const revision::Revision none;
-  const revision::Revision& current = progress.revision == nullptr ? none : *progress.revision;
+  const revision::Revision& current = *progress.revision;
   out.gauge("parley_apply_revision",
             "The latest revision of the deployment; 0 before the first apply.", {},
             static_cast<double>(current.number));

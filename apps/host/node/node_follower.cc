@@ -42,7 +42,7 @@ void NodeFollower::on_tick() {
   }
   revisions().set_followed_file(file_->digest);
   // Once there is a revision, the voters report without being asked.
-  if (const revision::SharedRevision& current = reconciler.revision()) {
+  if (const revision::SharedRevision& current = reconciler.revision(); !current->is_first()) {
     revision::Survey survey = reconciler.last_survey();
     survey.voters = current->voters;
     return follow(survey);
@@ -59,10 +59,10 @@ void NodeFollower::on_tick() {
 void NodeFollower::follow(const revision::Survey& survey) {
   using Action = revision::FileFollower::Action;
   const revision::SharedRevision current = revisions().reconciler().revision();
-  if (std::exchange(compared_, current) != current) is_from_file_ = is_made_of(*current, *file_);
-  const Action action =
-      follower_->decide(now(), {survey, current == nullptr ? 0 : current->number,
-                                current != nullptr && current->step() != nullptr, is_from_file_});
+  if (std::exchange(compared_, current) != current)
+    is_from_file_ = !current->is_first() && is_made_of(*current, *file_);
+  const Action action = follower_->decide(
+      now(), {survey, current->number, current->step() != nullptr, is_from_file_});
   if (action != Action::Wait) plan(action == Action::Propose);
 }
 
@@ -103,8 +103,7 @@ void NodeFollower::on_planned(const Result<revision::ChangePlan>& plan) {
 bool NodeFollower::is_needed(const revision::Survey& survey) {
   std::vector<revision::VotingGroup> groups{{survey.voters, survey.live}};
   // The registry's voters follow the members only by a decision of the earlier ones.
-  if (const revision::SharedRevision& current = revisions().reconciler().revision())
-    groups.push_back({current->voters, survey.live});
+  groups.push_back({revisions().reconciler().revision()->voters, survey.live});
   for (const NodeHealth::Watched& each : control_.health().instances())
     groups.push_back(
         {each.health.view().membership->members, each.health.verdict(now()).available});

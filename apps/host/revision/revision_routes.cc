@@ -35,8 +35,7 @@ ChangeView change_view_of(const Revision& revision) {
 ChangeView watched_view(Reconciler& reconciler, const NodeEnvironment& node, bool wants_details) {
   reconciler.watch();
   const ChangeProgress progress = reconciler.progress();
-  const Revision none;
-  const Revision& current = progress.revision == nullptr ? none : *progress.revision;
+  const Revision& current = *progress.revision;
   ChangeView result = change_view_of(current);
   result.is_settled = progress.is_settled && progress.problem.empty();
   result.detail = progress.problem.empty()
@@ -46,7 +45,7 @@ ChangeView watched_view(Reconciler& reconciler, const NodeEnvironment& node, boo
       electorate_of(node.tables().deployment, current.voters).trusted.contains(node.self());
   if (!wants_details) return result;
   result.details.emplace();
-  if (current.number > 0)
+  if (!current.is_first())
     result.details->differences = differences_of_nodes(current, reconciler.last_survey());
   return result;
 }

@@ -24,8 +24,8 @@ class RevisionSource {
   using Planning = RevisionLoader::Planning;
 
   virtual ~RevisionSource() = default;
-  /// `current` is null before the first apply. If the plan `will_apply` and all nodes are on this
-  /// machine, this also generates the keys that it needs.
+  /// As RevisionLoader::plan. If the plan `will_apply` and all nodes are on this machine, this also
+  /// generates the keys that it needs.
   virtual Result<ChangePlan> plan(const SharedRevision& current, const Planning& planning,
                                   bool will_apply) = 0;
   /// Plans the file with its settings and its password. Any thread may call this, but the planner

@@ -13,33 +13,6 @@ namespace {
 constexpr auto definition_tables =
     std::to_array<std::string_view>({"groups", "topology", "oracle", "object", "program", "dapp"});
 
-/// Every other key has SettingScope::Cluster.
-constexpr auto setting_scopes = std::to_array<std::pair<std::string_view, SettingScope>>({
-    {"link", SettingScope::Rule},
-    {"authentication", SettingScope::Rule},
-    {"non_repudiation", SettingScope::Rule},
-    {"dissemination", SettingScope::Rule},
-    {"resp.object", SettingScope::Reference},
-    {"resp.serve", SettingScope::Reference},
-    {"backup.objects", SettingScope::Reference},
-    {"backup.nodes", SettingScope::Reference},
-    {"plugins.call_limit", SettingScope::Restart},
-    {"check.refinement", SettingScope::Restart},
-    {"check.programs", SettingScope::Restart},
-    {"resp.clock_skew_max", SettingScope::Restart},
-    {"tls.ca_file", SettingScope::Certificate},
-    {"tls.certificate_file", SettingScope::Certificate},
-    {"tls.key_file", SettingScope::Certificate},
-    {"resp.tls_certificate_file", SettingScope::Certificate},
-    {"resp.tls_key_file", SettingScope::Certificate},
-    {"deployment.name", SettingScope::Node},
-    {"deployment.data_dir", SettingScope::Node},
-    {"keys.directory", SettingScope::Node},
-    // Another node must not choose the code that this one loads, or the files that it overwrites.
-    {"plugins.directories", SettingScope::Node},
-    {"trace.file", SettingScope::Node},
-});
-
 std::string toml_string(const std::string& text) {
   std::string quoted = "\"";
   for (const std::uint8_t byte : view_of(text)) {
@@ -48,19 +21,6 @@ std::string toml_string(const std::string& text) {
         is_plain ? std::string(1, static_cast<char>(byte)) : "\\u00" + to_hex(ByteView{&byte, 1});
   }
   return quoted + '"';
-}
-
-std::string cluster_definition(const std::string& text) {
-  const TomlValue tree = tree_of_file(text);
-  std::string definition;
-  if (const TomlEntry* principals = tree.find("principals")) {
-    for (const TomlEntry& each : principals->value.entries) definition += each.key + ' ';
-  }
-  for (const std::string_view name : definition_tables) {
-    const TomlEntry* table = tree.find(name);
-    definition += '\n' + (table == nullptr ? "" : exact_text_of(table->value));
-  }
-  return definition;
 }
 
 void add_settings(const TomlValue& value, const std::string& key, int levels, SettingValues& out) {
@@ -96,13 +56,6 @@ void set_setting(TomlValue& table, std::string_view key, const std::optional<Tom
 }
 
 }  // namespace
-
-SettingScope scope_of_setting(const std::string& key) {
-  for (const auto& [name, scope] : setting_scopes) {
-    if (name == key) return scope;
-  }
-  return SettingScope::Cluster;
-}
 
 TomlValue tree_of_file(const std::string& text) {
   Diagnostics ignored;
@@ -145,6 +98,19 @@ Result<std::string> with_local_paths(const std::string& text, const std::string&
     own.contains(key) ? editor.set(path, own.at(key)) : editor.erase(path);
   }
   return editor.result();
+}
+
+std::string cluster_definition(const std::string& text) {
+  const TomlValue tree = tree_of_file(text);
+  std::string definition;
+  if (const TomlEntry* principals = tree.find("principals")) {
+    for (const TomlEntry& each : principals->value.entries) definition += each.key + ' ';
+  }
+  for (const std::string_view name : definition_tables) {
+    const TomlEntry* table = tree.find(name);
+    definition += '\n' + (table == nullptr ? "" : exact_text_of(table->value));
+  }
+  return definition;
 }
 
 bool defines_same_cluster(const std::string& left, const std::string& right) {

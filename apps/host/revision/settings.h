@@ -10,21 +10,7 @@
 
 namespace parley::revision {
 
-/// Not a key of the file. Its value is a verifier of the password in `auth_file_setting`.
-inline constexpr const char* password_setting = "resp.password";
-inline constexpr const char* auth_file_setting = "resp.auth_file";
 inline constexpr const char* unset_setting = "(not set)";
-
-enum class SettingScope : std::uint8_t {
-  Cluster,      ///< An apply changes it on every node.
-  Rule,         ///< Likewise. A node's own value may not fit the nodes of another revision.
-  Reference,    ///< Likewise, because it names instances or nodes.
-  Restart,      ///< Likewise, at each node's next start.
-  Certificate,  ///< An apply only sets or removes it, because hosts may use different paths.
-  Node,         ///< Only the node's own file changes it.
-};
-
-SettingScope scope_of_setting(const std::string& key);
 
 /// An empty table if the text is not TOML.
 TomlValue tree_of_file(const std::string& text);
@@ -36,6 +22,8 @@ TomlValue with_settings(TomlValue tree, const SettingValues& values);
 /// The text with the directories and the paths of certificates that `local` has, because they may
 /// differ between hosts.
 Result<std::string> with_local_paths(const std::string& text, const std::string& local);
+/// The definitions as one string.
+std::string cluster_definition(const std::string& text);
 /// Whether both files have the same definitions.
 bool defines_same_cluster(const std::string& left, const std::string& right);
 /// Unlike toml_text, which is for messages, it loses nothing.

@@ -5,13 +5,6 @@
 #include "apps/host/startup/pinned_builds.h"
 
 namespace parley {
-namespace {
-
-revision::Document last_document_of(const revision::SharedRevision& stored) {
-  return stored == nullptr ? revision::Document{} : stored->documents.back();
-}
-
-}  // namespace
 
 void NodePlugins::prepare_start(std::vector<FilePath> directories,
                                 revision::SharedRevision stored) {
@@ -19,9 +12,8 @@ void NodePlugins::prepare_start(std::vector<FilePath> directories,
   stored_ = std::move(stored);
 }
 
-RevisionReader::Builds NodePlugins::builds(bool takes_new_versions) {
-  return {kept_, takes_new_versions && tables_ == nullptr, running_,
-          std::bind_front(&NodePlugins::admit, this)};
+RevisionReader::Builds NodePlugins::builds() {
+  return {kept_, tables_ == nullptr, running_, std::bind_front(&NodePlugins::admit, this)};
 }
 
 /// At a start, a trial is of use only if the node has something else to run.
@@ -29,7 +21,7 @@ Status NodePlugins::admit(const PluginFile& file, const Deployment& deployment) 
   const KeptPlugins::Installed one = installed_plugins({{file}, {}});
   if (one.empty()) return {};  // The file has gone, which the loader reports.
   const auto& [key, candidate] = *one.begin();
-  const bool has_fallback = !kept_.is_empty() || (stored_ != nullptr && stored_->applied);
+  const bool has_fallback = !kept_.is_empty() || stored_->applied;
   if (tables_ == nullptr && (!has_fallback || kept_.has_copy(key, candidate.pin))) return {};
   return trials_.pass(file, candidate.pin.substr(file.facts->version.size() + 1), deployment);
 }
@@ -39,14 +31,14 @@ void NodePlugins::pin_file(OpenOptions& options, bool takes_new_versions) {
   const auto choose = pinned_builds(
       kept_, file_.plugin_folders(), [=, this](const KeptPlugins::Installed& installed) {
         if (tables_ == nullptr)
-          return kept_.pins_for(last_document_of(stored_),
+          return kept_.pins_for(stored_->documents.back(),
                                 takes_new_versions ? installed : KeptPlugins::Installed{});
         revision::PluginPins pins = running_;
         pins[revision::all_pinned];
         return pins;
       });
   // Under a revision, the file only proposes settings and leads to the peers.
-  options.choose_builds = [choose, is_strict = stored_ == nullptr](PluginScan& scan) {
+  options.choose_builds = [choose, is_strict = stored_->is_first()](PluginScan& scan) {
     const std::map<std::string, std::string> missing = choose(scan);
     return is_strict ? missing : decltype(missing){};
   };
@@ -63,14 +55,14 @@ void NodePlugins::on_running(std::shared_ptr<const Tables> tables, revision::Sha
 }
 
 Status NodePlugins::keep(const revision::PluginPins& builds) const {
-  return kept_.keep(last_document_of(stored_), builds,
+  return kept_.keep(stored_->documents.back(), builds,
                     std::bind_front(&ReloadableDeployment::content_of_build, &file_));
 }
 
 Status NodePlugins::keep_running() const {
   Status kept = keep(running_);
-  if (kept) kept = kept_.record_versions(last_document_of(stored_), running_);
-  if (kept && stored_ != nullptr) kept_.drop_unused(*stored_);
+  if (kept) kept = kept_.record_versions(stored_->documents.back(), running_);
+  if (kept && !stored_->is_first()) kept_.drop_unused(*stored_);
   return kept;
 }
 

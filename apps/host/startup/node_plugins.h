@@ -19,14 +19,14 @@ class NodePlugins {
   explicit NodePlugins(ReloadableDeployment& file) : file_(file) {}
 
   PluginTrials& trials() { return trials_; }
-  /// `stored` is the revision in these directories of nodes, or null.
+  /// `stored` is the revision in these directories of nodes.
   void prepare_start(std::vector<FilePath> directories, revision::SharedRevision stored);
 
-  RevisionReader::Builds builds(bool takes_new_versions);
+  RevisionReader::Builds builds();
   /// Makes the deployment file open with the builds that the process runs, or would start with.
   void pin_file(OpenOptions& options, bool takes_new_versions);
 
-  /// `builds` are those of the last document. `stored` may be null.
+  /// `builds` are those of the last document.
   void on_running(std::shared_ptr<const Tables> tables, revision::SharedRevision stored,
                   revision::PluginPins builds);
   const revision::PluginPins& running() const { return running_; }
@@ -43,7 +43,7 @@ class NodePlugins {
   ReloadableDeployment& file_;
   KeptPlugins kept_{{}};
   PluginTrials trials_;
-  revision::SharedRevision stored_;
+  revision::SharedRevision stored_ = revision::revision_zero();
   std::shared_ptr<const Tables> tables_;  ///< Null before the start.
   revision::PluginPins running_;
   std::vector<std::filesystem::path> folders_;

@@ -96,8 +96,7 @@ std::function<std::map<std::string, std::string>(PluginScan&)> running_builds(
   const auto latest = latest_revision(node_directories(places, nodes));
   return pinned_builds(
       kept, configured_plugin_directories(file), [=](const KeptPlugins::Installed& installed) {
-        return kept.pins_for(latest && *latest ? (*latest)->documents.back() : revision::Document{},
-                             installed);
+        return kept.pins_for(latest ? latest->documents.back() : revision::Document{}, installed);
       });
 }
 

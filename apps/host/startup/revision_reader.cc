@@ -8,42 +8,17 @@
 #include "apps/service/resp_settings.h"
 
 namespace parley {
-namespace {
-
-/// The settings that a node takes from a file that does not fit its own, in the order of attempts.
-enum class Yielded : std::uint8_t { Nothing, References, Rules, AddedRedisPorts };
-
-bool is_yielded(Yielded attempt, const std::string& key, const revision::SettingValues& applied) {
-  const revision::SettingScope scope = revision::scope_of_setting(key);
-  if (attempt == Yielded::References) return scope == revision::SettingScope::Reference;
-  if (attempt == Yielded::Rules) return scope == revision::SettingScope::Rule;
-  // A node may get its port in the change that ends its time as a Byzantine replica.
-  return attempt == Yielded::AddedRedisPorts && key.starts_with("principals.") &&
-         key.ends_with(".resp") && !applied.contains(key);
-}
-
-}  // namespace
 
 Result<OpenedDeployment> RevisionReader::open(const revision::DocumentFiles& files,
                                               OpenOptions options) const {
   const TomlValue document = revision::tree_of_file(files.text);
-  const revision::SettingValues applied = revision::settings_of(document);
-  revision::SettingValues values = settings_;
   std::string problems;
   options.problems = &problems;
   options.text = &files.text;
   options.read_source = files.player(file_.path());
-  options.check_secrets = !values.contains(revision::password_setting);
-  // A node's own values may not fit the nodes and instances of a file that it has not been given.
-  for (const Yielded attempt :
-       {Yielded::Nothing, Yielded::References, Yielded::Rules, Yielded::AddedRedisPorts}) {
-    const revision::SettingValues tried = values;
-    for (const std::string& key : revision::differing_settings(tried, applied)) {
-      if (is_yielded(attempt, key, applied)) revision::copy_setting(values, applied, key);
-    }
-    if (!values.contains("backup.directory"))
-      std::erase_if(values, [](const auto& each) { return each.first.starts_with("backup."); });
-    if (attempt != Yielded::Nothing && values == tried) continue;
+  options.check_secrets = !settings_.contains(revision::password_setting);
+  for (const revision::SettingValues& values :
+       revision::settings_to_try(settings_, revision::settings_of(document))) {
     const TomlValue tree = revision::with_settings(document, values);
     problems.clear();
     options.tree = &tree;
@@ -138,17 +113,18 @@ Result<OpenedDeployment> open_stored(const std::filesystem::path& file,
                                      const std::vector<std::filesystem::path>& directories,
                                      const OpenedDeployment& own, const revision::Revision& stored,
                                      const std::vector<std::string>& nodes) {
-  const OwnFile own_file{file};
-  const auto record = first_node_settings(node_directories(own.deployment, nodes));
-  const revision::NodeSettings settings =
-      record ? own_file.following(own_file.with_edits(*record, &stored), stored)
-             : own_file.first_record(&stored, nodes);
+  PARLEY_ASSERT(!stored.is_first());
+  const std::vector<FilePath> places = node_directories(own.deployment, nodes);
+  // A command takes every edit of the file, so it gives no earlier settings to compare with.
+  const StoredStart start{std::make_shared<const revision::Revision>(stored),
+                          summary_of(stored.documents.back().content), first_node_settings(places)};
+  const FileProposal proposal =
+      OwnFile{file}.proposal(start.settings.value_or(revision::NodeSettings{}), stored);
+  const StartOption option = choose_start(start, proposal, nodes).options.front();
   ReloadableDeployment plugins{file, directories};
   RevisionReader::Cache cache;
   Result<OpenedDeployment> applied =
-      RevisionReader{
-          plugins, settings.values, {KeptPlugins{node_directories(own.deployment, nodes)}}, cache}
-          .open(stored);
+      RevisionReader{plugins, option.settings.values, {KeptPlugins{places}}, cache}.open(stored);
   if (applied) {
     applied->config_hash = own.config_hash;
     applied->file_hash = own.file_hash;
@@ -173,8 +149,8 @@ std::variant<OpenedDeployment, int> open_applied(const std::filesystem::path& fi
   if (own == nullptr || options.exploration) return opening;
   const auto stored = latest_revision(node_directories(own->deployment, nodes));
   if (!stored) return fail(stored.error(), options.json);
-  if (*stored == nullptr) return opening;
-  Result<OpenedDeployment> applied = open_stored(file, options.directories, *own, **stored, nodes);
+  if (stored->is_first()) return opening;
+  Result<OpenedDeployment> applied = open_stored(file, options.directories, *own, *stored, nodes);
   if (!applied) return fail(applied.error(), options.json);
   return std::move(*applied);
 }

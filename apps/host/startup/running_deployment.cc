@@ -6,14 +6,9 @@
 #include "apps/assembly/make_tables.h"
 #include "apps/assembly/plugin_uses.h"
 #include "apps/assembly/reload_rules.h"
-#include "apps/control/code/code_record.h"
-#include "apps/control/code/frozen_marker.h"
-#include "apps/control/code/program_codes.h"
-#include "apps/control/revision/revision_file.h"
-#include "apps/control/start/greeter.h"
 #include "apps/host/deployment/text_file.h"
 #include "apps/host/keys/secrets.h"
-#include "apps/host/os/log.h"
+#include "apps/host/node/host_log.h"
 #include "apps/host/revision/founding_key.h"
 #include "apps/host/startup/cluster_join.h"
 #include "apps/host/startup/failure.h"
@@ -139,18 +134,20 @@ std::variant<OpenedDeployment, int> RunningDeployment::open_file(std::string* pr
   cache_.clear();
   offered_ = running_;
   offered_.file_text = text ? *text : "";
-  offered_.first = {offered_.file_text};
-  OpenOptions options = running_.revision ? file_.revision_options() : file_.reload_options();
+  revision::DocumentFiles files{offered_.file_text};
+  OpenOptions options =
+      running_.revision->is_first() ? file_.reload_options() : file_.revision_options();
   options.problems = problems;
   options.warnings = warnings;
   options.reviews_settings = problems == nullptr;
   options.text = text ? &*text : nullptr;
-  options.read_source = offered_.first.recorder(path());
-  plugins_.pin_file(options, takes_new_versions_);
+  options.read_source = files.recorder(path());
+  plugins_.pin_file(options, true);
   auto opening = open_deployment(path(), options);
+  offered_.revision = replaced_by_edit(running_.revision, content_of(files));
   if (OpenedDeployment* const opened = std::get_if<OpenedDeployment>(&opening)) {
-    record_file(offered_.first, *opened);
-    if (running_.revision == nullptr) offered_.builds = opened->plugins;
+    record_file(files, *opened);
+    offered_.builds = opened->plugins;
   }
   return opening;
 }
@@ -160,7 +157,8 @@ std::variant<OpenedDeployment, int> RunningDeployment::open(const std::vector<st
                                                             std::string* warnings) {
   if (const Deployment named = configured_directories(path()); !named.data_dir.empty()) {
     const auto stored = latest_revision(node_directories(named, nodes));
-    plugins_.prepare_start(node_directories(named, nodes), stored ? *stored : nullptr);
+    plugins_.prepare_start(node_directories(named, nodes),
+                           stored ? std::make_shared<const Revision>(*stored) : running_.revision);
   }
   auto opening = open_file(problems, warnings);
   OpenedDeployment* const own = std::get_if<OpenedDeployment>(&opening);
@@ -171,9 +169,9 @@ std::variant<OpenedDeployment, int> RunningDeployment::open(const std::vector<st
   data_dir_ = places.data_dir;
   directories_ = node_directories(places, nodes);
   first_node_ = nodes.empty() ? places.principals.front().name : nodes.front();
-  Result<std::optional<OpenedDeployment>> stored = open_stored_version(own, nodes);
+  Result<std::optional<OpenedDeployment>> stored = open_chosen(own, nodes);
   if (stored && !*stored) return opening;
-  if (const Status status = stored ? finish_start(own, **stored, nodes) : stored.error(); !status) {
+  if (const Status status = stored ? store_started(**stored, nodes) : stored.error(); !status) {
     if (problems == nullptr) return fail(status.error());
     *problems += status.error().message;
     return exit_code::of(status.error().code);
@@ -182,30 +180,9 @@ std::variant<OpenedDeployment, int> RunningDeployment::open(const std::vector<st
   return std::move(**stored);
 }
 
-/// Nullopt if the nodes could not start with it, or if its code must not read their logs.
-std::optional<ClusterRecord> RunningDeployment::record_to_start(
-    const OpenedDeployment& opened, const std::vector<std::string>& nodes) const {
-  const auto tables = opened.tables();
-  const auto first = chosen_nodes(opened.deployment, {first_node_});
-  if (!tables || !first || !chosen_nodes(opened.deployment, nodes)) return std::nullopt;
-  const bool has_port = !opened.deployment.principals[first->front().value].resp.empty();
-  if (has_port && !password_of(resp_of(opened.deployment))) return std::nullopt;
-  const FilePath& directory = directories_.front();
-  for (const ObjectEntry& object : opened.deployment.objects) {
-    if (!is_marked_frozen(directory, object.storage_name()) &&
-        !check_recorded_code(directory, **tables, object))
-      return std::nullopt;
-  }
-  if (!ProgramCodes::check(directory, **tables, first->front(),
-                           std::bind_front(&RunningDeployment::tables_of, this)))
-    return std::nullopt;
-  return cluster_record(**tables, first->front());
-}
-
-/// `own` is the opened file, or null if it has errors. Nullopt: the file is all there is to run.
-Result<std::optional<OpenedDeployment>> RunningDeployment::open_stored_version(
-    const OpenedDeployment* own, const std::vector<std::string>& nodes) {
-  using Stored = std::optional<OpenedDeployment>;
+/// `own` is the opened file, or null if it has errors.
+Result<StartChoice> RunningDeployment::choose(const OpenedDeployment* own,
+                                              const std::vector<std::string>& nodes) {
   // A node that is being removed is no longer in the file.
   if (const auto listed = own == nullptr ? Error{} : chosen_nodes(own->deployment, nodes)) {
     PrincipalSet local;
@@ -215,133 +192,128 @@ Result<std::optional<OpenedDeployment>> RunningDeployment::open_stored_version(
         return joined.error();
     }
   }
-  const auto revision = revision_to_start(directories_);
-  if (!revision) return revision.error();
-  offered_.revision = *revision;
-  plugins_.prepare_start(directories_, *revision);
-  const OwnFile file{path()};
-  std::optional<NodeSettings> record = first_node_settings(directories_);
-  if (record && *revision != nullptr &&
-      file.is_old_copy(*record, **revision, revision::read_history(directories_.front()))) {
-    log_warning(first_node_, path().string() + " has the settings of an earlier revision, which " +
-                                 "this node ignores; see `parley plan`, or `parley config get`");
-    record = file.without_edits(*record, **revision);
-  }
-  std::vector<NodeSettings> choices{record ? file.with_edits(*record, revision->get())
-                                           : file.first_record(revision->get(), nodes)};
-  offered_.settings = choices.front();
-  shared_settings_ = choices.front().values;
-  if (record) choices.push_back(file.with_edited_paths(*record));
-  if (record && follows_file_) choices.erase(choices.begin());
-  Version version = offered_;
-  if (*revision == nullptr) {
-    const FilePath& directory = directories_.front();
-    const bool proposes = own != nullptr && directory.is_directory() && !(follows_file_ && record);
-    const auto kept =
-        document_in_place_of(proposes ? record_to_start(*own, nodes) : std::nullopt, directory);
-    if (!kept) return Stored{};
-    version.first = revision::files_of(*kept);
-    takes_new_versions_ = false;
-  }
-  for (const NodeSettings& choice : choices) {
-    version.settings = *revision == nullptr ? choice : file.following(choice, **revision);
-    Result<OpenedDeployment> opened = open_version(version);
-    // What else keeps a revision from starting has a better message later.
-    const bool is_last = *revision != nullptr && choice == choices.back();
-    if (is_last && !opened) return opened.error();
-    const auto fit = opened && !is_last ? record_to_start(*opened, nodes) : std::nullopt;
-    if (!is_last && !(fit && check_directory(directories_.front(), *fit))) continue;
-    has_refused_edits_ = !follows_file_ && choice != choices.front();
-    offered_ = std::move(version);
-    return Stored{std::move(*opened)};
-  }
-  return Stored{};
+  HostLog log{first_node_};
+  const Result<StoredStart> stored = open_for_start(directories_, summary_of, log);
+  if (!stored) return stored.error();
+  plugins_.prepare_start(directories_, stored->revision);
+  FileProposal file =
+      OwnFile{path()}.proposal(stored->settings.value_or(NodeSettings{}), *stored->revision);
+  file.document.content = offered_.revision->documents.back().content;
+  file.has_errors = own == nullptr;
+  file.is_followed = follows_file_;
+  return choose_start(*stored, file, nodes);
 }
 
-Status RunningDeployment::finish_start(const OpenedDeployment* own, const OpenedDeployment& opened,
-                                       const std::vector<std::string>& nodes) {
-  set_log_level(opened.deployment.log_level);
-  set_log_format(opened.deployment.log_format);
-  const Revision* const latest = offered_.revision.get();
-  const std::string start = latest == nullptr
-                                ? "starting with the nodes and instances of the last start"
-                                : "starting from revision " + std::to_string(latest->number);
-  const std::string text = latest == nullptr ? offered_.first.text : applied_text_of(*latest);
-  if (has_refused_edits_ || own == nullptr) {
-    log_warning(first_node_,
-                fmt::format("{}, because {} has errors{}; see `parley config check`", start,
-                            path().string(), has_refused_edits_ ? ", and without its edits" : ""));
-  } else if (!revision::defines_same_cluster(offered_.file_text, text) ||
-             (latest == nullptr && !follows_file_)) {
-    log_warning(first_node_, start + ", whose nodes or instances differ from " + path().string() +
-                                 "; see `parley plan`, or `parley config get`");
+/// Nullopt: the nodes run the file as it was opened, or fail with its errors.
+Result<std::optional<OpenedDeployment>> RunningDeployment::open_chosen(
+    const OpenedDeployment* own, const std::vector<std::string>& nodes) {
+  PARLEY_ASSERT(tables_ == nullptr);
+  const Result<StartChoice> choice = choose(own, nodes);
+  if (!choice) return choice.error();
+  HostLog log{first_node_};
+  log_reason(choice->old_copy, log);
+  const Version of_file = offered_;
+  for (const StartOption& option : choice->options) {
+    const bool is_last = &option == &choice->options.back();
+    offered_ = {option.revision, option.settings, of_file.file_text, of_file.builds};
+    shared_settings_ = option.settings.values;
+    has_refused_edits_ = option.refuses_edits;
+    if (option.is_own_file) {
+      if (is_last || (own != nullptr && can_start(*own, nodes))) break;
+      continue;
+    }
+    Result<OpenedDeployment> opened = open_version(offered_);
+    if (!is_last && !(opened && can_start(*opened, nodes))) continue;
+    if (!opened) return opened.error();
+    set_log_level(opened->deployment.log_level);
+    set_log_format(opened->deployment.log_format);
+    log_reason(option.reason, log);
+    return std::optional{std::move(*opened)};
   }
-  has_refused_edits_ = has_refused_edits_ || (own == nullptr && !follows_file_);
-  if (latest == nullptr) return {};
-  if (Status kept = reader(offered_.settings, latest).keep_plugins(*latest); !kept)
+  return std::optional<OpenedDeployment>{};
+}
+
+bool RunningDeployment::can_start(const OpenedDeployment& opened,
+                                  const std::vector<std::string>& nodes) const {
+  const auto tables = opened.tables();
+  const auto first = chosen_nodes(opened.deployment, {first_node_});
+  if (!tables || !first || !chosen_nodes(opened.deployment, nodes)) return false;
+  const PrincipalId self = first->front();
+  const bool has_port = !opened.deployment.principals[self.value].resp.empty();
+  return (!has_port || password_of(resp_of(opened.deployment))) &&
+         fits_directory(directories_.front(), **tables, self, cluster_record(**tables, self),
+                        std::bind_front(&RunningDeployment::tables_of, this));
+}
+
+Status RunningDeployment::store_started(const OpenedDeployment& opened,
+                                        const std::vector<std::string>& nodes) {
+  const Revision& latest = *offered_.revision;
+  if (latest.is_first()) return {};
+  if (Status kept = reader(offered_.settings, latest).keep_plugins(latest); !kept)
     log_warning(first_node_, kept.error().message);
   const auto started = chosen_nodes(opened.deployment, nodes);
-  // The nodes of a process run one version, so each must have stored it.
   for (const PrincipalId node : started ? *started : std::vector<PrincipalId>{}) {
-    const FilePath directory = local_file(data_dir_) / latest->nodes[node.value].name;
+    const FilePath directory = local_file(data_dir_) / latest.nodes[node.value].name;
     if (std::ranges::count(directories_, directory) == 0) directories_.push_back(directory);
-    const auto known = latest_revision({directory});
-    if (known && *known != nullptr && (*known)->version >= latest->version) continue;
-    const Status raised = revision::write_revision_file(directory, {encode_revision(*latest)});
-    if (!raised) return raised;
+    HostLog log{directory.filename()};
+    if (Status raised = catch_up_directory(directory, latest, log); !raised) return raised;
   }
   return {};
 }
 
-RevisionReader RunningDeployment::reader(const NodeSettings& settings, const Revision* revision) {
+RevisionReader RunningDeployment::reader(const NodeSettings& settings, const Revision& revision) {
   return {file_,
-          revision == nullptr || !started_with_
-              ? settings.values
-              : settings_to_run(settings.values, *started_with_, applied_settings(*revision)),
-          plugins_.builds(takes_new_versions_), cache_};
+          started_with_
+              ? settings_to_run(settings.values, *started_with_, applied_settings(revision))
+              : settings.values,
+          plugins_.builds(), cache_};
+}
+
+Result<OpenedDeployment> RunningDeployment::open_revision(const Version& version,
+                                                          bool has_latest_code) {
+  const Revision& revision = *version.revision;
+  RevisionReader documents = reader(version.settings, revision);
+  if (revision.is_first()) {
+    // Its numbers and its builds are not in the document, but in the directory.
+    const revision::DocumentFiles files = revision::files_of(revision.documents.back().content);
+    OpenOptions options = file_.reload_options();
+    plugins_.pin_file(options, false);
+    Result<OpenedDeployment> opened = documents.open(files, options);
+    if (opened) record_file(files, *opened);
+    return opened;
+  }
+  // A node that was down has not tried the builds of the revision that it has fetched.
+  if (tables_ == nullptr) {
+    if (const auto tried = documents.read(revision.documents.back(), true); !tried)
+      return tried.error();
+  }
+  return documents.open(revision,
+                        has_latest_code ? PrincipalSet{} : nodes_in(revision, directories_));
 }
 
 Result<OpenedDeployment> RunningDeployment::open_version(Version& version, bool has_latest_code) {
-  const Revision* const revision = version.revision.get();
-  RevisionReader documents = reader(version.settings, revision);
-  OpenOptions options = file_.reload_options();
-  plugins_.pin_file(options, takes_new_versions_);
-  // A node that was down has not tried the builds of the revision that it has fetched.
-  if (revision != nullptr && tables_ == nullptr) {
-    if (const auto tried = documents.read(revision->documents.back(), true); !tried)
-      return tried.error();
-  }
-  Result<OpenedDeployment> opened =
-      revision == nullptr
-          ? documents.open(version.first, options)
-          : documents.open(*revision,
-                           has_latest_code ? PrincipalSet{} : nodes_in(*revision, directories_));
+  const Revision& revision = *version.revision;
+  Result<OpenedDeployment> opened = open_revision(version, has_latest_code);
   if (!opened) return opened;
-  if (revision == nullptr) record_file(version.first, *opened);
   opened->deployment.founding =
       std::max(opened->deployment.founding, revision::founding_in(version.file_text));
   version.builds = opened->plugins;
   version.object_builds = builds_of_objects(opened->deployment, *opened->catalogue);
   // Nodes that run the same settings report the same hash, although their files may be outdated.
   const bool runs_applied =
-      revision != nullptr && local_facts_of(version.settings, {}, revision).own_settings.empty();
-  const std::string text = runs_applied                           ? applied_text_of(*revision)
-                           : follows_file_ && revision == nullptr ? version.first.text
-                                                                  : version.file_text;
+      revision.is_first() ? follows_file_
+                          : local_facts_of(version.settings, {}, revision).own_settings.empty();
+  const std::string text = runs_applied ? applied_text_of(revision) : version.file_text;
   opened->config_hash = config_hash_of(text);
   opened->file_hash = file_hash_of(text);
   return opened;
 }
 
 Status RunningDeployment::keep_running_document() {
-  const Revision* const revision = running_.revision.get();
   for (const FilePath& directory : directories_) {
     if (!directory.is_directory()) continue;
-    Status kept = revision::write_node_settings(directory, running_.settings);
-    if (kept && revision == nullptr) kept = keep_document(directory, content_of(running_.first));
-    if (kept && revision != nullptr && first_) kept = revision::add_to_history(directory, *first_);
-    if (kept && revision != nullptr)
-      kept = add_to_history(directory, past_revision_of(*revision, running_.builds));
+    const Status kept =
+        record_running(directory, *running_.revision, running_.settings, running_.builds, first_);
     if (!kept) log_warning(first_node_, kept.error().message);
   }
   return plugins_.keep_running();
@@ -351,24 +323,23 @@ Result<RereadDeployment> RunningDeployment::reread() {
   std::string problems;
   auto opening = open_file(&problems, nullptr);
   OpenedDeployment* const own = std::get_if<OpenedDeployment>(&opening);
-  const Revision* const current = running_.revision.get();
+  const Revision& current = *running_.revision;
   const std::string& text = offered_.file_text;
-  const OwnFile file{path()};
+  if (follows_file_) offered_.revision = running_.revision;
+  const bool runs_file = offered_.revision != running_.revision;
   // An outdated file may name sources that are gone, which must not hold up a new certificate.
-  const bool is_untouched = current != nullptr && text == running_.file_text && !has_refused_edits_;
+  const bool is_untouched = !runs_file && text == running_.file_text && !has_refused_edits_;
   if (own == nullptr && !follows_file_ && !is_untouched)
     return Error{ErrorCode::Configuration, problems.substr(0, problems.find_last_not_of('\n') + 1)};
-  if (!follows_file_ && current != nullptr &&
-      !revision::defines_same_cluster(text, applied_text_of(*current)) &&
+  if (!follows_file_ && !runs_file &&
+      !revision::defines_same_cluster(text, applied_text_of(current)) &&
       !revision::defines_same_cluster(text, running_.file_text)) {
     return Error{ErrorCode::Configuration,
                  "the nodes, groups or instances of the file differ from revision " +
-                     std::to_string(current->number) + "; change them with `parley apply`"};
+                     std::to_string(current.number) + "; change them with `parley apply`"};
   }
-  offered_.settings = follows_file_ ? file.with_edited_paths(running_.settings)
-                                    : file.with_edits(running_.settings, current);
-  if (follows_file_) offered_.first = running_.first;
-  const bool runs_file = current == nullptr && !follows_file_;
+  const FileProposal file = OwnFile{path()}.proposal(running_.settings, current);
+  offered_.settings = (follows_file_ ? with_edited_paths : with_edits)(running_.settings, file);
   Result<RereadDeployment> read = as_reread(runs_file ? std::move(*own) : open_version(offered_));
   if (!read) return read;
   if (Status kept = plugins_.keep(offered_.builds); !kept) return kept.error();
@@ -382,19 +353,22 @@ Result<RereadDeployment> RunningDeployment::reread() {
 }
 
 void RunningDeployment::on_applied(std::shared_ptr<const Tables> tables) {
-  if (tables_ != nullptr && running_.revision == nullptr) first_ = history().front();
+  PARLEY_ASSERT(tables != nullptr && tables->deployment.revision == offered_.revision->number);
+  PARLEY_ASSERT(offered_.revision->version >= running_.revision->version);
+  if (tables_ != nullptr && running_.revision->is_first())
+    first_ = past_revision_of(*running_.revision, running_.builds);
   running_ = offered_;
   tables_ = std::move(tables);
   file_.on_applied(*tables_);
   plugins_.on_running(tables_, running_.revision, running_.builds);
   if (!started_with_) started_with_ = running_.settings.values;
   revision::LocalFacts facts =
-      local_facts_of(running_.settings, *started_with_, running_.revision.get());
+      local_facts_of(running_.settings, *started_with_, *running_.revision);
   facts.plugins = running_.builds;
   facts.unapplied_plugins = plugins_.poll_unapplied();
   // A running object keeps its plugins.
   facts.has_outdated_objects =
-      running_.revision != nullptr &&
+      !running_.revision->is_first() &&
       running_.object_builds != builds_of_objects(tables_->deployment, *tables_->catalogue);
   const std::lock_guard changing{facts_mutex_};
   facts_ = std::move(facts);
@@ -434,8 +408,6 @@ revision::LocalFacts RunningDeployment::local_facts() const {
 }
 
 std::vector<revision::PastRevision> RunningDeployment::history() const {
-  if (running_.revision == nullptr)
-    return {{.content = content_of(running_.first), .plugins = running_.builds}};
   std::map<std::uint64_t, revision::PastRevision> by_number;
   for (const FilePath& directory : directories_) {
     for (revision::PastRevision& past : revision::read_history(directory))
@@ -450,32 +422,22 @@ std::vector<revision::PastRevision> RunningDeployment::history() const {
 }
 
 NodeSettings RunningDeployment::settings_under(const Revision& revision) const {
-  if (revision.number == 0) return running_.settings;
-  return OwnFile{path()}.following(running_.settings, revision);
-}
-
-Result<Revision> RunningDeployment::first_revision() {
-  Revision first = revision::first_revision(tables_->deployment, content_of(running_.first));
-  first.origin_digest = instances_digest(*tables_);
-  first.documents.back().plugins = revision::pins_of_earlier_release(running_.builds);
-  // The file may have dropped an instance whose data the directories still hold.
-  for (const auto& [name, id] : stored_numbering(tables_->deployment).instances) {
-    first.reserved_through = std::max(first.reserved_through, id);
-  }
-  return first;
+  if (running_.settings.has_followed(revision)) return running_.settings;
+  return following(running_.settings, OwnFile{path()}.proposal(running_.settings, revision),
+                   revision, summary_of(revision.documents.back().content));
 }
 
 Result<RereadDeployment> RunningDeployment::deployment_for(revision::SharedRevision next,
                                                            bool check_only) {
   const revision::SharedRevision& current = running_.revision;
-  if (current != nullptr && !check_only && current->version > next->version) next = current;
-  offered_ = {next, running_.first, settings_under(*next), running_.file_text};
-  if (current == nullptr || next->number > current->number) {
+  if (!check_only && current->version > next->version) next = current;
+  offered_ = {next, settings_under(*next), running_.file_text};
+  if (next->number > current->number) {
     cache_.clear();
     if (const OwnFile file{path()};
         revision::defines_same_cluster(file.text(), applied_text_of(*next)))
       offered_.file_text = file.text();
-    RevisionReader documents = reader(offered_.settings, next.get());
+    RevisionReader documents = reader(offered_.settings, *next);
     if (const auto tried = documents.read(next->documents.back(), true); !tried)
       return tried.error();
     if (Status kept = documents.keep_plugins(*next); !kept) return kept.error();
@@ -485,13 +447,16 @@ Result<RereadDeployment> RunningDeployment::deployment_for(revision::SharedRevis
 
 Result<revision::ChangePlan> RunningDeployment::plan(const revision::SharedRevision& current,
                                                      const Planning& planning, bool will_apply) {
-  if (current == nullptr && running_.revision != nullptr) {
-    return Error{ErrorCode::Unavailable, "the cluster has changed meanwhile; repeat the command"};
-  }
   cache_.clear();
-  const Result<Revision> from = current == nullptr ? first_revision() : *current;
+  Result<Revision> from =
+      revision_to_plan_from(*current, *running_.revision, *tables_, running_.builds);
   if (!from) return from.error();
-  RevisionReader documents = reader(settings_under(*from), current.get());
+  // The file may have dropped an instance whose data the directories still hold.
+  if (from->is_first()) {
+    for (const auto& [name, id] : stored_numbering(tables_->deployment).instances)
+      from->reserved_through = std::max(from->reserved_through, id);
+  }
+  RevisionReader documents = reader(settings_under(*from), *from);
   Result<revision::ChangePlan> made =
       planning(*from, [&](const revision::Document& each) { return documents.read(each); });
   if (!made) return made;
@@ -521,8 +486,10 @@ Result<revision::ChangePlan> RunningDeployment::plan_file(const revision::ApplyR
   const Revision proposed{.number = current.number + 1,
                           .documents = {{request.change.content}},
                           .applied = change.applied()};
-  RevisionReader running = reader(settings, &current);
-  RevisionReader wanted = reader(file.following(settings, proposed), &proposed);
+  RevisionReader running = reader(settings, current);
+  RevisionReader wanted = reader(following(settings, file.proposal(settings, proposed), proposed,
+                                           summary_of(request.change.content)),
+                                 proposed);
   const revision::DocumentReader read = [&](const revision::Document& document) {
     // A document that the cluster runs has its numbers, and is read with the settings that run.
     const bool is_running =
@@ -551,8 +518,8 @@ Status RunningDeployment::check_plan(const Revision& current, revision::ChangePl
   if (Status same = check_deployment_name(plan.next, tables_->deployment.name); !same) return same;
   Revision last = plan.next;
   while (last.step() != nullptr) last = after_step(last);
-  RevisionReader next = reader(settings_under(plan.next), &plan.next);
-  const Result<OpenedDeployment> before = reader(settings_under(current), &current).open(current);
+  RevisionReader next = reader(settings_under(plan.next), plan.next);
+  const Result<OpenedDeployment> before = reader(settings_under(current), current).open(current);
   const Result<OpenedDeployment> during = next.open(plan.next);
   const Result<OpenedDeployment> after = next.open(last);
   for (const Result<OpenedDeployment>* each : {&before, &during, &after}) {

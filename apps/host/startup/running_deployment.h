@@ -2,7 +2,8 @@
 //
 // The deployment that a process runs: its stored revision with its stored settings. The deployment
 // file is a proposal. A start or a reload takes the settings that were edited in it, and before the
-// first `parley apply` also those edits of its instances that fit the data.
+// first `parley apply` also those edits of its instances that fit the data. What a start runs is
+// decided in apps/control/start/start_choice.h.
 #pragma once
 
 #include <mutex>
@@ -65,8 +66,7 @@ class RunningDeployment final : public revision::RevisionSource {
 
  private:
   struct Version {
-    revision::SharedRevision revision{};  ///< Null: revision 0, which is `first`.
-    revision::DocumentFiles first{};
+    revision::SharedRevision revision = revision::revision_zero();
     revision::NodeSettings settings{};
     std::string file_text{};  ///< As last read.
     revision::PluginPins builds{};
@@ -74,16 +74,15 @@ class RunningDeployment final : public revision::RevisionSource {
   };
 
   std::variant<OpenedDeployment, int> open_file(std::string* problems, std::string* warnings);
-  Result<std::optional<OpenedDeployment>> open_stored_version(
-      const OpenedDeployment* own, const std::vector<std::string>& nodes);
-  std::optional<ClusterRecord> record_to_start(const OpenedDeployment& opened,
-                                               const std::vector<std::string>& nodes) const;
-  Status finish_start(const OpenedDeployment* own, const OpenedDeployment& opened,
-                      const std::vector<std::string>& nodes);
+  Result<StartChoice> choose(const OpenedDeployment* own, const std::vector<std::string>& nodes);
+  Result<std::optional<OpenedDeployment>> open_chosen(const OpenedDeployment* own,
+                                                      const std::vector<std::string>& nodes);
+  bool can_start(const OpenedDeployment& opened, const std::vector<std::string>& nodes) const;
+  Status store_started(const OpenedDeployment& opened, const std::vector<std::string>& nodes);
+  Result<OpenedDeployment> open_revision(const Version& version, bool has_latest_code);
   Result<OpenedDeployment> open_version(Version& version, bool has_latest_code = false);
-  RevisionReader reader(const revision::NodeSettings& settings, const revision::Revision* revision);
+  RevisionReader reader(const revision::NodeSettings& settings, const revision::Revision& revision);
   revision::NodeSettings settings_under(const revision::Revision& revision) const;
-  Result<revision::Revision> first_revision();
   Result<revision::ChangePlan> plan_file(const revision::ApplyRequest& request,
                                          const revision::Revision& current,
                                          const revision::Survey& survey);
@@ -91,8 +90,7 @@ class RunningDeployment final : public revision::RevisionSource {
 
   ReloadableDeployment file_;
   NodePlugins plugins_{file_};
-  bool takes_new_versions_ = true;  ///< As in RevisionReader::Builds.
-  RevisionReader::Cache cache_;     ///< Cleared when the operator may have replaced a plugin.
+  RevisionReader::Cache cache_;  ///< Cleared when the operator may have replaced a plugin.
   std::string data_dir_;
   std::string first_node_;  ///< Names the process in the log.
   std::vector<FilePath> directories_;

@@ -45,7 +45,7 @@ SettingsPlan::SettingsPlan(const revision::Revision& current, const revision::Ap
       request_(request),
       survey_(survey),
       record_(record),
-      base_(current.number == 0 ? record.first : applied_settings(current)),
+      base_(current.is_first() ? record.first : applied_settings(current)),
       wanted_(revision::settings_of(
           revision::tree_of_file(revision::files_of(request.change.content).text))) {
   if (!current.applied) base_.erase(password_setting);
@@ -55,7 +55,7 @@ SettingsPlan::SettingsPlan(const revision::Revision& current, const revision::Ap
 PrincipalSet SettingsPlan::nodes_of_earlier_release() const {
   if (current_.histories) return {};
   PrincipalSet nodes = current_.nodes_in(revision::NodeStage::Joined);
-  if (current_.version == 0) nodes &= survey_.live;
+  if (current_.is_first()) nodes &= survey_.live;
   for (const auto& [node, facts] : survey_.local) nodes.erase(node);
   return nodes;
 }
@@ -89,7 +89,7 @@ Status SettingsPlan::prepare(const OwnFile& own) {
     if (is_taken_by_all(key, base_, wanted_)) changed_.insert(key);
   }
   // An edit that undoes a reload changes a setting too, although the revision has its value.
-  const SettingValues now = own.settings(record_, &current_);
+  const SettingValues now = own.settings(record_, current_);
   for (const std::string& key : revision::differing_settings(record_.file, now)) {
     const std::string wanted = setting_in(wanted_, key);
     if (setting_in(now, key) != wanted || setting_in(record_.values, key) == wanted) continue;
@@ -101,7 +101,7 @@ Status SettingsPlan::prepare(const OwnFile& own) {
   // Revisions of release 0.3.0 have not recorded these changes.
   for (const auto& [key, value] : wanted_) {
     const bool names_instances = revision::scope_of_setting(key) == SettingScope::Reference;
-    if (current_.number > 0 && !current_.applied && names_instances && key.starts_with("resp."))
+    if (!current_.is_first() && !current_.applied && names_instances && key.starts_with("resp."))
       applied_->changed_in[key] = current_.number;
   }
   for (const std::string& key : changed_) applied_->changed_in[key] = current_.number + 1;
@@ -141,7 +141,7 @@ Status SettingsPlan::choose_password(const OwnFile& own) {
 
 /// A node may keep other settings of its own, but no apply leaves it another password, or none.
 void SettingsPlan::override_own_passwords() {
-  if (current_.number == 0 || !wanted_.contains(password_setting)) return;
+  if (current_.is_first() || !wanted_.contains(password_setting)) return;
   for (const auto& [node, facts] : survey_.local) {
     if (!facts.own_settings.contains(password_setting)) continue;
     changed_.insert(password_setting);
@@ -184,7 +184,7 @@ void SettingsPlan::describe(revision::ChangePlan& plan) const {
   const revision::DocumentFiles wanted = revision::files_of(request_.change.content);
   revision::DocumentFiles running = revision::files_of(current_.documents.back().content);
   // Revision 0 is this host's file, which may be a fetched one.
-  if (current_.number == 0) running.text = revision::original_of_copy(running.text);
+  if (current_.is_first()) running.text = revision::original_of_copy(running.text);
   if (revision::founding_in(wanted.text) > revision::founding_in(running.text))
     plan.warnings.push_back(lost_disk_warning(revision::founding_key));
   SettingValues before = base_;
@@ -213,18 +213,18 @@ void SettingsPlan::describe(revision::ChangePlan& plan) const {
 
 revision::LocalFacts local_facts_of(const revision::NodeSettings& record,
                                     const SettingValues& started_with,
-                                    const revision::Revision* revision) {
+                                    const revision::Revision& revision) {
   constexpr std::size_t reported_max = 100;
   revision::LocalFacts facts;
   // Before the first apply, the nodes have no common file to compare with.
   SettingValues applied;
   SettingValues running = record.values;
-  if (revision == nullptr) {
+  if (revision.is_first()) {
     std::erase_if(running, [](const auto& each) { return each.first.starts_with("principals."); });
     running.erase(password_setting);
   } else {
-    applied = applied_settings(*revision);
-    const std::string text = revision::files_of(revision->documents.back().content).text;
+    applied = applied_settings(revision);
+    const std::string text = revision::files_of(revision.documents.back().content).text;
     running =
         revision::settings_of(revision::with_settings(revision::tree_of_file(text), record.values));
     if (applied.contains(password_setting))

@@ -45,11 +45,10 @@ class SettingsPlan {
   bool ignores_password_ = false;
 };
 
-/// What a node reports of its settings. `started_with` are those of its start. `revision` may be
-/// null.
+/// What a node reports of its settings. `started_with` are those of its start.
 revision::LocalFacts local_facts_of(const revision::NodeSettings& record,
                                     const revision::SettingValues& started_with,
-                                    const revision::Revision* revision);
+                                    const revision::Revision& revision);
 
 /// The values with which a process reads its revision: the record's, except those that an apply has
 /// changed and that need a restart.

@@ -123,8 +123,7 @@ void ChangeOperator::await_change() {
   const revision::ChangeProgress progress = reconciler.progress();
   last_answer_ = progress.detail + progress.problem;
   if (prng_.below(200) == 0) node_.reset();  // The command times out, and is repeated elsewhere.
-  if (!progress.is_settled || progress.revision == nullptr || progress.revision->number <= handled_)
-    return;
+  if (!progress.is_settled || progress.revision->number <= handled_) return;
   handled_ = progress.revision->number;
   last_answer_ = progress.revision->failure;
   node_.reset();
@@ -173,7 +172,7 @@ std::string ChangeOperator::problem_of(PrincipalId node) const {
       run_.nodes.control(node).revisions()->reconciler().progress();
   const Tables& tables = run_.nodes.tables_of(node);
   if (!progress.problem.empty()) return progress.problem;
-  if ((progress.revision == nullptr ? 0 : progress.revision->version) < latest.version ||
+  if (progress.revision->version < latest.version ||
       tables.instances.size() != latest.instances.size())
     return "runs an earlier revision";
   const Node& kernel = *run_.world.kernel(node);

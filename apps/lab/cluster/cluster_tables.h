@@ -16,6 +16,7 @@ struct HostFiles {
   std::size_t document = 0;  ///< In ClusterTables::Sources, like `settings`.
   std::size_t settings = 0;
   PluginBuild build{};
+  bool has_error = false;  ///< An edit has given a setting a value that no node can run.
 };
 
 class ClusterTables {

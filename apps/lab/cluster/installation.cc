@@ -3,14 +3,13 @@
 
 #include "apps/assembly/plugin_uses.h"
 #include "apps/control/code/code_record.h"
-#include "apps/control/revision/revision_history.h"
 #include "apps/control/start/node_start.h"
 
 namespace parley {
 
 Result<revision::Contents> Installation::read(const revision::Document& document,
                                               PluginBuild build) const {
-  return cluster_.tables().read(document, machine().files.settings, build);
+  return cluster_.tables().read(document, settings_index_, build);
 }
 
 KeptPlugins::Installed Installation::installed(const revision::Document& document) const {
@@ -43,7 +42,7 @@ Result<PluginBuild> Installation::choose(const revision::Document& document) con
   return build;
 }
 
-Result<revision::Contents> Installation::read(const revision::Document& document) {
+Result<revision::Contents> Installation::read(const revision::Document& document) const {
   const Result<PluginBuild> build =
       document.is_proposal() ? machine().files.build : choose(document);
   return build ? read(document, *build) : build.error();
@@ -59,15 +58,10 @@ Status Installation::keep(const revision::Document& document, PluginBuild build)
   });
 }
 
-revision::Document Installation::own_document() const {
-  const ClusterTables::Sources& sources = cluster_.tables().sources();
-  return {sources.read ? sources.documents[at_start_.document] : ""};
-}
-
 Result<std::shared_ptr<const Tables>> Installation::tables_of(const revision::Document& document) {
   const Result<revision::Contents> contents = read(document);
   const Result<DeploymentVersion> version =
-      contents ? cluster_.tables().build(*contents, machine().files.settings) : contents.error();
+      contents ? cluster_.tables().build(*contents, settings_index_) : contents.error();
   if (!version) return version.error();
   return version->tables;
 }
@@ -78,47 +72,65 @@ void Installation::add_to(revision::LocalFacts& facts) const {
   if (builds_.empty() ||
       revision::PluginPin::parse(builds_.begin()->second).digest == machine().files.build.name())
     return;
-  facts.unapplied_plugins = KeptPlugins::unapplied(
-      builds_, installed(revision_ == nullptr ? own_document() : revision_->documents.back()));
+  facts.unapplied_plugins = KeptPlugins::unapplied(builds_, installed(revision_->documents.back()));
 }
 
-void Installation::prefer_kept_document(const Tables& of_file, PrincipalId self) {
-  const auto kept = document_in_place_of(cluster_record(of_file, self, {}), machine().directory());
-  if (kept && std::exchange(at_start_.document, std::stoul(*kept)) != std::stoul(*kept))
-    cluster_.hosts().mark(CoverageMark::KeptFileUsed);
+Result<DeploymentVersion> Installation::open_file() {
+  if (at_start_.has_error) return file_error();
+  // Under a revision, the file only leads to the peers.
+  if (const auto stored = latest_revision({machine().directory()}); stored && !stored->is_first())
+    return cluster_.tables().of_file(at_start_);
+  const DocumentSummary file = proposal().document;
+  return open(*revision::revision_zero(file.content),
+              revision::NodeSettings::of_file(file.settings));
 }
 
-Result<DeploymentVersion> Installation::open(const revision::SharedRevision& revision,
+Result<DeploymentVersion> Installation::open(const revision::Revision& revision,
+                                             const revision::NodeSettings& settings,
                                              bool has_latest_code) {
-  const std::size_t settings = machine().files.settings;
-  if (revision == nullptr) {
-    // Under a revision, the file only leads to the peers.
-    const auto stored = latest_revision({machine().directory()});
-    const bool is_chosen = has_started_ || (stored && *stored != nullptr);
-    const Result<PluginBuild> build = is_chosen ? at_start_.build : choose(own_document());
+  const Result<std::size_t> index = settings_index(cluster_.tables(), settings.values);
+  if (!index) return index.error();
+  if (revision.is_first()) {
+    const revision::Document& document = revision.documents.back();
+    const std::vector<std::string>& known = cluster_.tables().sources().documents;
+    const auto found = std::ranges::find(known, document.content);
+    if (found == known.end() && !known.empty()) return file_error();
+    const Result<PluginBuild> build = has_started_ ? at_start_.build : choose(document);
     if (!build) return build.error();
     at_start_.build = *build;
-    return cluster_.tables().of_file({at_start_.document, settings, *build});
+    return cluster_.tables().of_file(
+        {static_cast<std::size_t>(found - known.begin()), *index, *build});
   }
   std::vector<PluginBuild> builds;
-  for (const revision::Document& document : revision->documents) {
+  for (const revision::Document& document : revision.documents) {
     const Result<PluginBuild> build = choose(document);
     if (!build) return build.error();
     if (Status copied = keep(document, *build); !copied) return copied.error();
     builds.push_back(*build);
   }
-  const std::optional<PrincipalId> self = revision->node(cluster_.tables().name_of(node_));
+  const std::optional<PrincipalId> self = revision.node(cluster_.tables().name_of(node_));
   return cluster_.tables().of_revision(
-      *revision, settings, builds, self && !has_latest_code ? PrincipalSet{*self} : PrincipalSet{});
+      revision, *index, builds, self && !has_latest_code ? PrincipalSet{*self} : PrincipalSet{});
 }
 
-Result<revision::Revision> Installation::first_revision() {
-  const Tables& running = cluster_.tables_of(node_);
-  revision::Revision first = revision::first_revision(
-      running.deployment, cluster_.tables().sources().documents[at_start_.document]);
-  first.origin_digest = instances_digest(running);
-  first.documents.back().plugins = revision::pins_of_earlier_release(builds_);
-  return first;
+revision::NodeSettings Installation::settings_under(const revision::Revision& revision) const {
+  return following(settings_, proposal(), revision,
+                   simulated_summary(revision.documents.back().content));
+}
+
+Result<revision::ChangePlan> Installation::plan(
+    const revision::Revision& current, const revision::RevisionLoader::Planning& planning) {
+  const Result<revision::Revision> from =
+      revision_to_plan_from(current, *revision_, cluster_.tables_of(node_), builds_);
+  if (!from) return from.error();
+  Result<revision::ChangePlan> made =
+      planning(*from, [this](const revision::Document& each) { return read(each); });
+  if (made && made->next.documents.back().content != from->documents.back().content) {
+    revision::AppliedSettings applied = from->applied.value_or(revision::AppliedSettings{});
+    applied.changed_in[simulated_document_setting] = made->next.number;
+    made->next.applied = applied;
+  }
+  return made;
 }
 
 /// All simulated clusters have the same keys, like one that was rebuilt by the runbook.
@@ -135,31 +147,30 @@ Status Installation::claim(const Tables& tables, PrincipalId self, bool check_on
   return {};
 }
 
-Status Installation::on_running(const Tables& tables, const revision::SharedRevision& revision) {
-  // The host only warns if these records cannot be written.
-  const auto ignore = [](const Status& /*written*/) {};
-  if (revision_ == nullptr && has_started_ && !builds_.empty())
-    ignore(revision::add_to_history(machine().directory(), {.plugins = builds_}));
+Status Installation::on_running(const Tables& tables, const revision::SharedRevision& revision,
+                                const revision::NodeSettings& settings) {
+  const Result<std::size_t> index = settings_index(cluster_.tables(), settings.values);
+  PARLEY_ASSERT(index.ok() && tables.deployment.revision == revision->number);
+  PARLEY_ASSERT(revision->version >= revision_->version);
+  if (has_started_ && revision_->is_first()) first_ = past_revision_of(*revision_, builds_);
   revision_ = revision;
+  settings_ = settings;
+  settings_index_ = *index;
   has_started_ = true;
-  if (Status copied = revision == nullptr ? keep(own_document(), at_start_.build) : Status{};
-      !copied)
+  const revision::Document& document = revision->documents.back();
+  if (Status copied = revision->is_first() ? keep(document, at_start_.build) : Status{}; !copied)
     return copied;
   builds_ = opened_builds_;
   has_outdated_objects_ = false;
   for (const auto& [object, build] : builds_of_objects(tables.deployment, *tables.catalogue))
     has_outdated_objects_ |= object_builds_.try_emplace(object, build).first->second != build;
-  if (!builds_.empty()) {
-    Status recorded =
-        kept().record_versions(revision ? revision->documents.back() : own_document(), builds_);
-    if (!recorded) return recorded;
-  }
-  if (revision == nullptr) {
-    ignore(keep_document(machine().directory(), std::to_string(at_start_.document)));
-    return {};
-  }
-  if (!builds_.empty())
-    ignore(add_to_history(machine().directory(), past_revision_of(*revision, builds_)));
+  if (Status recorded = builds_.empty() ? Status{} : kept().record_versions(document, builds_);
+      !recorded)
+    return recorded;
+  // The host only warns if these records cannot be written.
+  static_cast<void>(
+      record_running(machine().directory(), *revision, settings, builds_, first_).ok());
+  if (revision->is_first()) return {};
   kept().drop_unused(*revision);
   std::optional<ClusterRecord> record = read_intact_record(machine().directory());
   if (!record) return {};

@@ -3,6 +3,7 @@
 
 #include "apps/control/code/object_codes.h"
 #include "apps/control/start/node_start.h"
+#include "apps/lab/cluster/simulated_file.h"
 #include "apps/lab/cluster/simulated_process.h"
 #include "apps/lab/cluster/simulated_start.h"
 
@@ -170,6 +171,7 @@ Status SimulatedCluster::reload(PrincipalId node, std::size_t settings) {
   Slot& slot = slots_[node.value];
   if (world_.alive(node) && world_.paused_until(node) >= world_.now())
     return Error{ErrorCode::Unavailable, "the node is paused"};
+  if (machine(node).files.has_error) return file_error();
   machine(node).files.settings = settings;
   if (slot.process != nullptr) return slot.process->reload();
   if (slot.start != nullptr) stop(node, true);

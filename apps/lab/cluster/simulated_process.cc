@@ -25,7 +25,7 @@ SimulatedProcess::SimulatedProcess(SimulatedCluster& cluster, PrincipalId node,
 
 Status SimulatedProcess::prepare(Boot& boot) {
   storage_.on_boot(boot);
-  if (installation_.revision() != nullptr) stored_version_ = installation_.revision()->version;
+  stored_version_ = installation_.revision()->version;
   return control_.prepare(boot);
 }
 
@@ -137,8 +137,9 @@ revision::LocalFacts SimulatedProcess::local_facts() {
 void SimulatedProcess::write_aside(std::function<Status()> write, Done done) {
   after(cluster_.draw_delay(record_sync_max), [this, write, done] {
     after(cluster_.draw_delay(record_sync_max), [done, status = write()] { done(status); });
-    const revision::SharedRevision stored = *latest_revision({directory()});
-    if (stored != nullptr && std::exchange(stored_version_, stored->version) != stored->version)
+    const Result<revision::Revision> stored = latest_revision({directory()});
+    if (stored && !stored->is_first() &&
+        std::exchange(stored_version_, stored->version) != stored->version)
       cluster_.notify(&ClusterObserver::on_stored, node_, *stored);
   });
 }
@@ -147,16 +148,24 @@ void SimulatedProcess::adopt(revision::SharedRevision revision, bool check_only,
   after(cluster_.draw_delay(loading_time_max), [=, this] {
     if (cluster_.world().paused_until(node_) >= cluster_.world().now())
       return adopt(revision, check_only, done);
-    done(take(revision, check_only));
+    done(take(revision, installation_.settings_under(*revision), check_only));
   });
 }
 
-Status SimulatedProcess::take(const revision::SharedRevision& revision, bool check_only) {
+/// A rollout edits only settings, so the document stays.
+Status SimulatedProcess::reload() {
+  const revision::SharedRevision current = installation_.revision();
+  return take(current, with_edits(installation_.settings_under(*current), installation_.proposal()),
+              false);
+}
+
+Status SimulatedProcess::take(const revision::SharedRevision& revision,
+                              const revision::NodeSettings& settings, bool check_only) {
   if (!control_.is_running() || has_failed_)
     return Error{ErrorCode::Unavailable, "the node is stopping"};
-  const Result<DeploymentVersion> next = installation_.open(revision, check_only);
+  const Result<DeploymentVersion> next = installation_.open(*revision, settings, check_only);
   if (!next) return next.error();
-  const auto check = revision == nullptr ? check_reload : check_adoption;
+  const auto check = revision->is_first() ? check_reload : check_adoption;
   Status status = check(cluster_.tables_of(node_), *next->tables, self());
   if (status)
     status = check_program_upgrades(cluster_.tables_of(node_), *next->tables, self(),
@@ -185,21 +194,14 @@ Status SimulatedProcess::take(const revision::SharedRevision& revision, bool che
   control_.follow_service();
   cluster_.notify(&ClusterObserver::on_tables, node_);
   // The next start erases what is left.
-  static_cast<void>(installation_.on_running(*next->tables, revision).ok());
+  static_cast<void>(installation_.on_running(*next->tables, revision, settings).ok());
   return status;
 }
 
 void SimulatedProcess::plan(revision::SharedRevision current, Planning planning,
                             bool /*will_apply*/, Planned done) {
-  after(cluster_.draw_delay(loading_time_max), [=, this] {
-    if (current == nullptr && installation_.revision() != nullptr)
-      return done(Error{ErrorCode::Unavailable, "the cluster has changed meanwhile"});
-    const Result<revision::Revision> from =
-        current == nullptr ? installation_.first_revision() : *current;
-    if (!from) return done(from.error());
-    done(planning(*from,
-                  [this](const revision::Document& each) { return installation_.read(each); }));
-  });
+  after(cluster_.draw_delay(loading_time_max),
+        [=, this] { done(installation_.plan(*current, planning)); });
 }
 
 }  // namespace parley

@@ -19,7 +19,7 @@ class SimulatedProcess final : private NodeEnvironment,
 
   Status prepare(Boot& boot);
   void start();
-  Status reload() { return take(installation_.revision(), false); }
+  Status reload();
   /// Calls `end`, which must end the process, once the node has stopped gracefully.
   void stop(const SimulatedHosts::Task& end);
   void on_step(const NodeOutput& output);
@@ -30,7 +30,8 @@ class SimulatedProcess final : private NodeEnvironment,
     cluster_.hosts().schedule_on(node_, delay, std::move(task));
   }
   void continue_stop(const SimulatedHosts::Task& end, std::optional<Duration> left_at);
-  Status take(const revision::SharedRevision& revision, bool check_only);
+  Status take(const revision::SharedRevision& revision, const revision::NodeSettings& settings,
+              bool check_only);
 
   Greeter& greeter() override { return cluster_.endpoint(node_).greeter(); }
   void greet_again() override { cluster_.close_links(node_); }

@@ -11,18 +11,51 @@ Result<std::unique_ptr<Endpoint>> SimulatedStart::attempt() {
   const Result<std::string> waiting = join();
   if (!waiting) return waiting.error();
   if (!waiting->empty()) return std::unique_ptr<Endpoint>{};
-  const auto stored = revision_to_start({cluster_.machine(node_).directory()});
+  const Result<StoredStart> stored =
+      open_for_start({cluster_.machine(node_).directory()}, simulated_summary, *this);
+  follow_directory();
   if (!stored) return stored.error();
-  if (const auto number = own_number(file_.tables->deployment); number && *stored == nullptr)
-    installation_.prefer_kept_document(*file_.tables, *number);
-  const Result<DeploymentVersion> version = installation_.open(*stored);
-  if (!version) return version.error();
-  const Result<PrincipalId> self = own_number(version->tables->deployment);
+  FileProposal file = simulated_proposal(cluster_.tables(), installation_.at_start());
+  file.has_errors = file_.tables == nullptr;
+  const StartChoice choice = choose_start(*stored, file, {cluster_.tables().name_of(node_)});
+  log_reason(choice.old_copy, *this);
+  for (auto option = choice.options.begin();; ++option) {
+    const bool is_last = option + 1 == choice.options.end();
+    const Result<DeploymentVersion> version =
+        installation_.open(*option->revision, option->settings);
+    if (!is_last && !(version && can_start(*version->tables))) continue;
+    if (!version) return version.error();
+    log_reason(option->reason, *this);
+    return boot(*option, *version);
+  }
+}
+
+bool SimulatedStart::can_start(const Tables& tables) {
+  const Result<PrincipalId> self = own_number(tables.deployment);
+  return self && fits_directory(cluster_.machine(node_).directory(), tables, *self,
+                                cluster_record(tables, *self, {}),
+                                std::bind_front(&Installation::tables_of, &installation_));
+}
+
+Result<std::unique_ptr<Endpoint>> SimulatedStart::boot(const StartOption& option,
+                                                       const DeploymentVersion& version) {
+  const Tables& tables = *version.tables;
+  const Result<PrincipalId> self = own_number(tables.deployment);
   if (!self) return self.error();
-  if (Status own = installation_.claim(*version->tables, *self, false); !own) return own.error();
-  if (Status opened = open_store(*version->tables, *stored); !opened) return opened.error();
+  Status status = installation_.claim(tables, *self, false);
+  const auto give_up = [&](const ObjectEntry&) {
+    cluster_.notify(&ClusterObserver::on_rebuilding, node_);
+    Disk& disk = cluster_.world().disk(node_);
+    disk = disk.with_store_as_of(0, DataLoss::Unbounded);
+    return Status{};
+  };
+  if (status)
+    status =
+        begin_approved_rebuilds(cluster_.machine(node_).directory(), tables.deployment, give_up);
+  if (status) status = installation_.on_running(tables, option.revision, option.settings);
+  if (!status) return status.error();
   const ClusterTables::Sources& sources = cluster_.tables().sources();
-  return std::make_unique<Endpoint>(cluster_.tables(), *version, *self,
+  return std::make_unique<Endpoint>(cluster_.tables(), version, *self,
                                     sources.read || sources.settings.size() > 1);
 }
 
@@ -38,8 +71,8 @@ Result<std::string> SimulatedStart::join() {
   SimulatedMachine& machine = cluster_.machine(node_);
   if (!join_) {
     if (machine.lacks_file) return Error{ErrorCode::Io, "the deployment file cannot be read"};
-    const Result<DeploymentVersion> file = installation_.open(nullptr);
-    if (!file) return file.error();
+    const Result<DeploymentVersion> file = installation_.open_file();
+    if (!file) return std::string{};  // The node starts without its peers, if it can.
     file_ = *file;
     const Result<PrincipalId> self = own_number(file_.tables->deployment);
     if (!self) return std::string{};  // A node that is being removed is no longer in the file.
@@ -51,22 +84,15 @@ Result<std::string> SimulatedStart::join() {
                            machine.earlier_nodes});
   }
   Result<std::string> waiting = join_->attempt();
-  // The store is not among the files, but goes wherever its directory is moved.
-  if (Disk& disk = cluster_.world().disk(node_);
-      disk.synced() > 0 && (machine.directory() / "cluster.toml").is_missing())
-    disk = disk.with_store_as_of(0, DataLoss::None);
+  follow_directory();
   return waiting;
 }
 
-Status SimulatedStart::open_store(const Tables& tables, const revision::SharedRevision& revision) {
-  const Status begun = begin_approved_rebuilds(
-      cluster_.machine(node_).directory(), tables.deployment, [&](const ObjectEntry&) {
-        cluster_.notify(&ClusterObserver::on_rebuilding, node_);
-        Disk& disk = cluster_.world().disk(node_);
-        disk = disk.with_store_as_of(0, DataLoss::Unbounded);
-        return Status{};
-      });
-  return begun ? installation_.on_running(tables, revision) : begun;
+/// The store is not among the files, but goes wherever its directory is moved.
+void SimulatedStart::follow_directory() {
+  if (Disk& disk = cluster_.world().disk(node_);
+      disk.synced() > 0 && (cluster_.machine(node_).directory() / "cluster.toml").is_missing())
+    disk = disk.with_store_as_of(0, DataLoss::None);
 }
 
 std::optional<PrincipalId> SimulatedStart::answering_node(const Deployment& file,
@@ -101,8 +127,8 @@ Result<revision::SharedRevision> SimulatedStart::fetch(const ClusterHint& hint, 
   for (const PrincipalId peer : fetching.peers().members()) {
     const std::optional<PrincipalId> node = answering_node(own.tables().deployment, peer);
     if (!node || !exchange_hellos(own, cluster_.endpoint(*node), *node)) continue;
-    if (const revision::SharedRevision& theirs =
-            cluster_.control(*node).revisions()->reconciler().revision()) {
+    if (const auto& theirs = cluster_.control(*node).revisions()->reconciler().revision();
+        !theirs->is_first()) {
       fetching.on_message(
           peer, revision::encode_registry_message({.kind = revision::RegistryMessage::Kind::Decided,
                                                    .version = theirs->version,

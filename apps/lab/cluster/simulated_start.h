@@ -4,6 +4,7 @@
 #pragma once
 
 #include "apps/control/start/cluster_join.h"
+#include "apps/control/start/start_choice.h"
 #include "apps/lab/cluster/installation.h"
 #include "apps/lab/cluster/simulated_log.h"
 
@@ -20,7 +21,10 @@ class SimulatedStart final : private JoinEnvironment, private SimulatedLog {
  private:
   Result<PrincipalId> own_number(const Deployment& deployment) const;
   Result<std::string> join();
-  Status open_store(const Tables& tables, const revision::SharedRevision& revision);
+  void follow_directory();
+  bool can_start(const Tables& tables);
+  Result<std::unique_ptr<Endpoint>> boot(const StartOption& option,
+                                         const DeploymentVersion& version);
   std::optional<PrincipalId> answering_node(const Deployment& file, PrincipalId peer) const;
 
   std::map<PrincipalId, ClusterHint> probe(const PrincipalSet& peers, Duration patience) override;
@@ -28,7 +32,7 @@ class SimulatedStart final : private JoinEnvironment, private SimulatedLog {
   std::shared_ptr<const Tables> own_tables() override { return file_.tables; }
 
   Installation installation_{cluster_, node_};
-  DeploymentVersion file_;
+  DeploymentVersion file_;  ///< It has no tables if the file has errors.
   std::optional<ClusterJoin> join_;
 };
 

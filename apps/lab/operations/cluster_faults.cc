@@ -162,21 +162,24 @@ void ClusterFaults::return_after_changes(PrincipalId node) {
   run_.nodes.release(node);
 }
 
-/// The host gets an earlier or a later file, or loses its own, and its node restarts, perhaps with
-/// an empty disk. When the file is corrected, the operator restarts only a node that has not
-/// booted.
+/// The host gets an earlier, a later or a broken file, or loses its own, and its node restarts,
+/// perhaps with an empty disk. When the file is corrected, the operator restarts only a node that
+/// has not booted, or that has complained of errors.
 void ClusterFaults::misplace_file(PrincipalId node, Duration length) {
   SimulatedMachine& machine = run_.nodes.machine(node);
   const std::vector<std::string>& documents = run_.nodes.tables().sources().documents;
   const std::size_t own = std::exchange(machine.files.document,
                                         prng_.below(std::max<std::size_t>(documents.size(), 1)));
   ++injected_[FaultClass::WrongFile];
-  machine.lacks_file = machine.files.document == own;
-  run_.narrate(node, "fault: its file is " +
-                         (machine.lacks_file ? "missing" : documents[machine.files.document]));
-  const bool stays_wrong = !machine.lacks_file && can_live_with_file(node) && prng_.below(2) == 0;
+  const bool is_other = machine.files.document != own;
+  const bool stays_wrong = is_other && can_live_with_file(node) && prng_.below(2) == 0;
+  machine.files.has_error = !stays_wrong && edits_prng_.below(is_other ? 4 : 2) == 0;
+  machine.lacks_file = !is_other && !machine.files.has_error;
+  const std::string other = is_other ? documents[machine.files.document] : "its own";
+  run_.narrate(node, "fault: its file is " + (machine.lacks_file ? "missing" : other) +
+                         (machine.files.has_error ? ", with an erroneous edit" : ""));
   has_lasting_wrong_file_ = has_lasting_wrong_file_ || stays_wrong;
-  if (!machine.lacks_file && run_.plan.has(FaultClass::Wiped) && prng_.below(2) == 0 &&
+  if (is_other && run_.plan.has(FaultClass::Wiped) && prng_.below(2) == 0 &&
       run_.storage.inject(FaultClass::Wiped, node, prng_)) {
     ++run_.notes["wrong_file_on_empty_disk"];
     // The node may then boot before any peer can tell it better.
@@ -188,7 +191,8 @@ void ClusterFaults::misplace_file(PrincipalId node, Duration length) {
   end_after(FaultClass::WrongFile, length, [this, node, own, &machine] {
     machine.lacks_file = false;
     machine.files.document = std::max(own, run_.document);
-    if (!run_.world.alive(node)) run_.nodes.stop(node, true);
+    if (std::exchange(machine.files.has_error, false) || !run_.world.alive(node))
+      run_.nodes.stop(node, true);
   });
 }
 

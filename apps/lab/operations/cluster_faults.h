@@ -42,6 +42,7 @@ class ClusterFaults final : public Workload {
 
   RunContext& run_;
   Prng prng_{run_.seed ^ 0x6D697374};
+  Prng edits_prng_{run_.seed ^ 0x65646974};
   std::multiset<FaultClass> episodes_;
   std::map<FaultClass, std::uint64_t> injected_;
   std::map<bool, std::vector<Disk>>

@@ -73,10 +73,10 @@ Status check_start(const ConfigOptions& options, const OpenedDeployment& opened,
   if (startup.local_nodes.empty()) return check_startup(opened, startup);
   const auto stored = latest_revision(node_directories(opened.deployment, options.nodes));
   if (!stored) return stored.error();
-  if (*stored == nullptr) return check_startup(opened, startup);
+  if (stored->is_first()) return check_startup(opened, startup);
   const Result<OpenedDeployment> applied =
       open_stored(options.file, {options.directories.begin(), options.directories.end()}, opened,
-                  **stored, options.nodes);
+                  *stored, options.nodes);
   if (!applied) return applied.error();
   const auto nodes = chosen_nodes(applied->deployment, options.nodes);
   startup.local_nodes = {};

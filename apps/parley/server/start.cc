@@ -72,9 +72,9 @@ class StoreSupervisor {
     const auto stored = latest_revision(node_directories(deployment_, {}));
     if (!stored) return stored.error();
     std::map<std::size_t, std::string> nodes;
-    if (const revision::SharedRevision& applied = *stored) {
-      applied->present().for_each(
-          [&](PrincipalId node) { nodes[node.value] = applied->nodes[node.value].name; });
+    if (!stored->is_first()) {
+      stored->present().for_each(
+          [&](PrincipalId node) { nodes[node.value] = stored->nodes[node.value].name; });
       return nodes;
     }
     for (const PrincipalEntry& each : deployment_.principals)

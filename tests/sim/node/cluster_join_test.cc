@@ -9,6 +9,7 @@
 #include "apps/control/start/first_document.h"
 #include "apps/control/start/node_start.h"
 #include "apps/lab/cluster/memory_files.h"
+#include "apps/lab/cluster/simulated_file.h"
 #include "tests/sim/node/changing_cluster.h"
 
 namespace parley::cluster_join_test {
@@ -37,7 +38,7 @@ class ClusterJoinTest : public ::testing::Test, public JoinEnvironment {
   bool boots(const JoinRule& rule = {}) {
     return ClusterJoin{*this, tables_.deployment, r3, {r3}, directory_, rule}.attempt()->empty();
   }
-  bool has_revision() const { return *latest_revision({directory_}) != nullptr; }
+  bool has_revision() const { return !latest_revision({directory_})->is_first(); }
 
   std::map<PrincipalId, ClusterHint> probe(const PrincipalSet&, Duration) override {
     return hints_;
@@ -102,10 +103,12 @@ TEST_F(ClusterJoinTest, AnEmptyNodeTakesTheDocumentOfPeersThatHaveDataAndWouldRe
     answer(r1, 0, history);
     hints_[r1].instances_digest += differs ? 1 : 0;
     EXPECT_TRUE(boots());
-    return document_in_place_of(cluster_record(tables_, r3, {}), directory_);
+    const auto stored = open_for_start({directory_}, simulated_summary, *this);
+    const FileProposal file{.document = simulated_summary("own")};
+    return choose_start(*stored, file, {"r3"}).options.front().revision->documents.back().content;
   };
-  EXPECT_EQ(document(0, true), std::nullopt);
-  EXPECT_EQ(document(7, false), std::nullopt);
+  EXPECT_EQ(document(0, true), "own");
+  EXPECT_EQ(document(7, false), "own");
   EXPECT_EQ(document(7, true), "theirs");
 }
 

@@ -71,7 +71,7 @@ class Cluster final : private ClusterObserver {
 
   std::uint64_t generation(PrincipalId node) {
     const auto stored = latest_revision({nodes.machine(node).directory()});
-    return *stored == nullptr ? 0 : (*stored)->generation().number;
+    return stored->generation().number;
   }
   /// Whether the key is anywhere in the node's logs.
   bool stores(PrincipalId node, const std::string& key) {
