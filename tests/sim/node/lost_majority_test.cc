@@ -78,9 +78,9 @@ class Cluster final : private ClusterObserver {
     const auto has = [&](const Bytes& bytes) {
       return text_of(bytes).find(key) != std::string::npos;
     };
-    return std::ranges::any_of(disk(node).recover(), [&](const auto& log) {
-      return std::ranges::any_of(log.second.snapshot_chunks, has) ||
-             std::ranges::any_of(log.second.records, has, &Recovered::Record::bytes);
+    return std::ranges::any_of(disk(node).recover(), [&](const autoauto& log) each) {
+      return std::ranges::any_of(each.second.snapshot_chunks, has) ||
+             std::ranges::any_of(each.second.records, has, &Recovered::Record::bytes);
     });
   }
   /// Whether the node is a member with all of these keys.
