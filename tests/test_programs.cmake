@@ -136,7 +136,7 @@ parley_add_test(e2e/objects ${under_load}
   NEEDS ${command} backend_multi_paxos_SmallerQuorum component_obliging)
 parley_add_test(e2e/studies ${under_load} NEEDS ${command})
 parley_add_test(e2e/runbooks ${under_load} NEEDS ${command} parley_next)
-parley_add_test(e2e/stores ${under_load} parley::node NEEDS ${command})
+parley_add_test(e2e/stores ${under_load} parley::node parley_control NEEDS ${command})
 parley_add_test(e2e/torture ${under_load} NEEDS ${command} parley_torture)
 
 parley_require_all_areas()

@@ -51,6 +51,8 @@ class FileSystem {
     std::uint64_t available = 0;
   };
 
+  using KnownContentUser = std::function<void(std::optional<std::string>& content)>;
+
   virtual ~FileSystem() = default;
   virtual Facts inspect(const std::string& path) = 0;
   virtual Result<FileInput> open(const std::string& path) = 0;
@@ -67,6 +69,9 @@ class FileSystem {
   /// Nullopt unless both paths are on one device.
   virtual std::optional<Space> shared_space(const std::string& path, const std::string& other) = 0;
   virtual std::unique_ptr<FileChecksum> make_checksum() = 0;
+  /// Runs `work` with what the process knows a record to hold (records/record.h), which `work` may
+  /// change. Calls for one path take turns, so a repair never overwrites a later write.
+  virtual void with_known_content(const std::string& path, const KnownContentUser& work) = 0;
 };
 
 class FilePath {

@@ -7,6 +7,7 @@
 #include "apps/control/code/object_codes.h"
 #include "apps/control/code/program_codes.h"
 #include "apps/control/disk_control.h"
+#include "apps/control/records/record_repair.h"
 #include "apps/control/recover/cluster_recovery.h"
 #include "apps/control/repair/divergence_guard.h"
 #include "apps/control/repair/history_monitor.h"
@@ -92,9 +93,14 @@ Status NodeControl::start() {
   backups_->start();
   status_->start();
   condition_log_->start();
+  record_watch_ =
+      std::make_unique<records::RecordWatch>(environment_.directory(), environment_.driver(),
+                                             environment_.store_inspector(), environment_);
   if (environment_.revision_loader() == nullptr) return {};
   Result<revision::RegistryState> stored = revision::read_revision_file(environment_.directory());
   if (!stored) return stored.error();
+  // The next write of the revision repeats this one if it fails.
+  static_cast<void>(revision::note_revision(environment_.directory(), *stored).ok());
   revisions_ = std::make_unique<revision::RevisionControl>(environment_, *losses_,
                                                            health_.progress(), std::move(*stored));
   cluster_recovery_ =

@@ -22,6 +22,9 @@ class ProgramCodes;
 class RejoinWatch;
 class StatusReporter;
 class StoreChecks;
+namespace records {
+class RecordWatch;
+}  // namespace records
 namespace recover {
 class ClusterRecovery;
 }  // namespace recover
@@ -95,6 +98,7 @@ class NodeControl final : public PeerFilter {
   LeaderTransfers transfers_{environment_, health_};
   std::unique_ptr<DivergenceGuard> divergence_;
   std::unique_ptr<StoreChecks> store_checks_;
+  std::unique_ptr<records::RecordWatch> record_watch_;
   std::unique_ptr<BackupMonitor> backups_;
   std::unique_ptr<StatusReporter> status_;
   std::unique_ptr<ConditionLog> condition_log_;

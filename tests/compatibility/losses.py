@@ -34,6 +34,32 @@ class LossTest(CounterTest):
 
         wait_until("the witness has stored later marks", has_changed, 60)
 
+    def test_a_node_that_has_lost_its_revision_waits_for_a_peer_and_abstains(self) -> None:
+        hosts = self.hosts
+        hosts.begin()
+        hosts.apply(0, "--renew", "kv")
+        self.await_log(2, "revision 1 is applied")
+        for index in hosts.members:
+            hosts.kill(index)
+        (self.data(2) / "revision").unlink()
+        (self.data(2) / "revision.spare").write_text("damaged")
+        (self.data(1) / "revision").write_text("damaged")
+        verify = [str(BUILD / "bin/parley"), "store", "verify", str(self.data(2))]
+        self.assertIn(b"waits until a peer", subprocess.run(verify, capture_output=True).stdout)
+        hosts.start(2)
+        self.await_log(2, "lost both copies of its file `revision`")
+        hosts.start(1)
+        self.await_log(1, "revision was damaged; the node has written the record again")
+        hosts.expect(2, "GET first", "1")
+        marker = self.data(2) / "revision.lost"
+        self.assertTrue(marker.exists())  # Only r0 could show that no forgotten vote counts.
+        hosts.start(0)
+        wait_until("r2 votes again", lambda: not marker.exists(), 60)
+        copies = [self.data(2) / name for name in ("revision", "revision.spare")]
+        for copy in copies:
+            copy.unlink()
+        wait_until("the running node restores both", lambda: all(map(Path.exists, copies)), 60)
+
     def test_one_byzantine_replica_is_renewed_and_three_stop_the_store(self) -> None:
         hosts = self.hosts
         hosts.members, hosts.gateways, hosts.backend = [0, 1, 2, 3], [4], "'pbft'"

@@ -304,7 +304,7 @@ class UpgradeTest(CounterTest):
         for record in [kept / "versions", *kept.glob("*.pin")]:
             intact = record.read_bytes()
             record.write_bytes(intact[:-1])
-            self.expect_refusal(1, "its record is damaged")
+            self.expect_refusal(1, f"{record.name} is damaged")
             record.write_bytes(intact)
         shutil.rmtree(kept)
         self.expect_refusal(1, "its log was written by meter 1.0.0 (sha256:")

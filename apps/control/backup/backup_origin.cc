@@ -5,14 +5,10 @@
 
 #include <charconv>
 
+#include "apps/control/records/record.h"
 #include "apps/control/revision/cluster_identity.h"
 
 namespace parley {
-namespace {
-
-constexpr std::string_view backup_writer_file = "backup.id";
-
-}  // namespace
 
 bool is_same_cluster(const BackupIdentity& left, const BackupIdentity& right) {
   const revision::Kinship kinship = revision::compare_ids(left.cluster, right.cluster);
@@ -22,14 +18,15 @@ bool is_same_cluster(const BackupIdentity& left, const BackupIdentity& right) {
 
 BackupIdentity read_backup_identity(const FilePath& directory) {
   BackupIdentity identity{revision::read_history_ids(directory)};
-  if (const Result<std::string> text = (directory / backup_writer_file).read())
+  if (const auto text = records::Record{directory, records::Kind::BackupWriter}.find())
     std::from_chars(text->data(), text->data() + text->size(), identity.writer, 16);
   return identity;
 }
 
 Status write_backup_writer(const FilePath& directory, std::uint64_t writer) {
   if (Status made = directory.make_directory(); !made) return made;
-  return (directory / backup_writer_file).replace(view_of(fmt::format("{:016x}\n", writer)));
+  return records::Record{directory, records::Kind::BackupWriter}.write(
+      view_of(fmt::format("{:016x}\n", writer)));
 }
 
 std::partial_ordering compare_in_log(const BackupPoint& left, const BackupPoint& right) {

@@ -1,18 +1,15 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/code/code_record.h"
 
+#include "apps/control/records/record.h"
 #include "core/base/digest.h"
 
 namespace parley {
 namespace {
 
-constexpr const char* code_files[] = {"objects.code", "objects.code.spare"};
 constexpr std::string_view code_file_magic = "parley code 1";
 
-std::string code_file_content(const FilePath& path) {
-  Result<std::string> content = path.read();
-  return content ? std::move(*content) : "";
-}
+}  // namespace
 
 std::optional<CodeRecord> decode_code_record(ByteView bytes) {
   Reader file{bytes};
@@ -28,22 +25,13 @@ std::optional<CodeRecord> decode_code_record(ByteView bytes) {
   return in.finished(std::move(record));
 }
 
-}  // namespace
-
 Result<CodeRecord> read_code_record(const FilePath& directory) {
-  bool is_damaged = false;
-  for (const char* name : code_files) {
-    if ((directory / name).is_missing()) continue;
-    std::optional<CodeRecord> record =
-        decode_code_record(view_of(code_file_content(directory / name)));
-    if (record) return *std::move(record);
-    is_damaged = true;
-  }
-  if (!is_damaged) return CodeRecord{};
-  return Error{ErrorCode::Configuration,
-               (directory / code_files[0]).string() +
-                   " and its spare copy are damaged or unreadable. If the object plugins and their "
-                   "settings are those of the last start, remove both files"};
+  const records::Record stored{directory, records::Kind::ObjectCodes};
+  const records::Read<std::string> found = stored.read();
+  if (const auto* const damage = std::get_if<records::Damaged>(&found))
+    return stored.refusal(*damage);
+  if (std::holds_alternative<records::Missing>(found)) return CodeRecord{};
+  return decode_code_record(view_of(std::get<std::string>(found))).value();
 }
 
 Status write_code_record(const FilePath& directory, const CodeRecord& record) {
@@ -58,12 +46,8 @@ Status write_code_record(const FilePath& directory, const CodeRecord& record) {
     out.bytes(body);
     out.u64(fingerprint(body));
   });
-  for (const char* name : code_files) {
-    const std::string present = code_file_content(directory / name);
-    if (present == text_of(file) || (present.empty() && record.empty())) continue;
-    if (Status replaced = (directory / name).replace(file); !replaced) return replaced;
-  }
-  return {};
+  const records::Record stored{directory, records::Kind::ObjectCodes};
+  return record.empty() && !stored.exists() ? Status{} : stored.update(file);
 }
 
 Status check_recorded_code(const FilePath& directory, const Tables& tables,

@@ -14,9 +14,11 @@ namespace parley {
 /// By the name of the object.
 using CodeRecord = std::map<std::string, ObjectCode>;
 
+/// Nullopt: the bytes are damaged.
+std::optional<CodeRecord> decode_code_record(ByteView bytes);
 /// Empty if the directory has none. Fails if no copy is intact.
 Result<CodeRecord> read_code_record(const FilePath& directory);
-/// Durably replaces each copy that differs.
+/// Durably replaces the copies if one differs.
 Status write_code_record(const FilePath& directory, const CodeRecord& record);
 
 /// For offline commands: fails if an intact record names other code for the object's log.

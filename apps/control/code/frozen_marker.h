@@ -6,16 +6,16 @@
 
 #include <string>
 
-#include "apps/control/file_path.h"
+#include "apps/control/records/record.h"
 
 namespace parley {
 
-inline FilePath frozen_marker(const FilePath& directory, const std::string& object) {
-  return directory / (object + ".frozen");
+inline records::Record frozen_marker(const FilePath& directory, const std::string& object) {
+  return {directory, records::Kind::Frozen, object};
 }
 
 inline bool is_marked_frozen(const FilePath& directory, const std::string& object) {
-  return frozen_marker(directory, object).is_file();
+  return frozen_marker(directory, object).exists();
 }
 
 }  // namespace parley

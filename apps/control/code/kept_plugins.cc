@@ -7,7 +7,6 @@
 #include <set>
 
 #include "apps/control/code/program_codes.h"
-#include "apps/control/revision/checked_record.h"
 #include "apps/control/revision/revision_history.h"
 
 namespace parley {
@@ -16,13 +15,31 @@ namespace {
 using revision::PluginPin;
 using revision::PluginPins;
 
-constexpr const char* kept_versions_file = "versions";
-/// Stands for the pin in a damaged record. No build has it, so the node refuses to guess.
-constexpr const char* damaged_pin = "(its record is damaged)";
-
-std::string kept_name(std::string key, const std::string& pin, const char* extension) {
+/// `kind` is that of an alias or of a build.
+records::Record kept_file(const FilePath& directory, records::Kind kind, std::string key,
+                          const std::string& pin) {
   std::ranges::replace(key, ' ', '.');
-  return fmt::format("{}.{:016x}.{}", key, fingerprint(view_of(pin)), extension);
+  return {directory, kind, fmt::format("{}.{:016x}", key, fingerprint(view_of(pin)))};
+}
+
+records::Record kept_alias(const FilePath& directory, const std::string& key,
+                           const std::string& pin) {
+  return kept_file(directory, records::Kind::PluginAlias, key, pin);
+}
+
+FilePath kept_build(const FilePath& directory, const std::string& key, const std::string& pin) {
+  return kept_file(directory, records::Kind::PluginBuild, key, pin).path();
+}
+
+std::string plugin_key_of(const records::Record& alias) {
+  std::string key = alias.key().substr(0, alias.key().rfind('.'));
+  if (const std::size_t dot = key.find('.'); dot != std::string::npos) key[dot] = ' ';
+  return key;
+}
+
+Result<Bytes> read_kept_build(const FilePath& copy) {
+  const Result<FileInput> kept = copy.system().open(copy.string());
+  return kept ? kept->read(0, kept->size) : kept.error();
 }
 
 /// Release 0.3.0 had DATA_DIR/plugins.kept/NODE/HASH/KIND/NAME.so.
@@ -50,41 +67,44 @@ Error missing_build(const std::string& key, const PluginPin& wanted,
 
 }  // namespace
 
-std::optional<PluginPins> KeptPlugins::versions() const {
+records::Read<PluginPins> KeptPlugins::versions() const {
   for (const FilePath& directory : directories_) {
-    auto found = revision::read_checked_record<PluginPins>(directory / folder / kept_versions_file);
-    if (found) return found;
-    if (!(directory / folder / kept_versions_file).is_file()) continue;
-    PluginPins unknown;
-    for (const FilePath& file : (directory / folder).readable_entries()) {
-      std::string key = file.filename();
-      if (!key.ends_with(".pin")) continue;
-      key[key.find('.')] = ' ';
-      unknown[key.substr(0, key.find('.'))] = damaged_pin;
-    }
-    return unknown;
+    const records::Record record{directory, records::Kind::PluginVersions};
+    if (record.exists()) return record.read_fields<PluginPins>();
   }
-  return std::nullopt;
+  return records::Missing{};
 }
 
 PluginPins KeptPlugins::pins_for(const revision::Document& document,
                                  const Installed& offered) const {
   PluginPins pins = document.plugins;
   if (pins.contains(revision::all_pinned)) return pins;
-  for (const auto& [key, version] : versions().value_or(PluginPins{})) {
-    const auto file = offered.find(key);
-    if (version == damaged_pin || file == offered.end() || !file->second.is_usable ||
-        PluginPin::parse(file->second.pin).version == version)
-      pins.emplace(key, version);
+  const records::Read<PluginPins> found = versions();
+  if (const PluginPins* const running = std::get_if<PluginPins>(&found)) {
+    for (const auto& [key, version] : *running) {
+      const auto file = offered.find(key);
+      if (file == offered.end() || !file->second.is_usable ||
+          PluginPin::parse(file->second.pin).version == version)
+        pins.emplace(key, version);
+    }
+  } else if (std::holds_alternative<records::Damaged>(found)) {
+    for (const FilePath& directory : directories_) {
+      for (const records::Record& alias :
+           records::records_in(directory, records::Kind::PluginAlias))
+        pins.try_emplace(plugin_key_of(alias));
+    }
   }
   return pins;
 }
 
-std::string KeptPlugins::taken_for(const std::string& key, const std::string& pin) const {
+Result<std::string> KeptPlugins::taken_for(const std::string& key, const std::string& pin) const {
   for (const FilePath& directory : directories_) {
-    const FilePath file = directory / folder / kept_name(key, pin, "pin");
-    if (auto taken = revision::read_checked_record<std::string>(file)) return *taken;
-    if (file.is_file()) return damaged_pin;
+    const records::Record record = kept_alias(directory, key, pin);
+    if (!record.exists()) continue;
+    const records::Read<std::string> found = record.read_fields<std::string>();
+    if (const auto* const damage = std::get_if<records::Damaged>(&found))
+      return record.refusal(*damage);
+    if (const auto* const taken = std::get_if<std::string>(&found)) return *taken;
   }
   return pin;
 }
@@ -95,7 +115,7 @@ std::vector<FilePath> KeptPlugins::copies_of(const std::string& key, const std::
     if (PluginPin::parse(pin).digest.empty()) {
       std::ranges::copy(copies_of_earlier_release(directory, key), std::back_inserter(files));
     } else {
-      files.push_back(directory / folder / kept_name(key, pin, "so"));
+      files.push_back(kept_build(directory, key, pin));
     }
   }
   return files;
@@ -110,9 +130,44 @@ bool KeptPlugins::is_empty() const {
                               [](const FilePath& each) { return (each / folder).is_directory(); });
 }
 
+std::vector<FilePath> KeptPlugins::faulty_copies() const {
+  std::vector<FilePath> faulty;
+  for (const FilePath& directory : directories_) {
+    std::set<std::pair<std::string, std::string>> builds;
+    for (const records::Record& alias :
+         records::records_in(directory, records::Kind::PluginAlias)) {
+      const records::Read<std::string> found = alias.read_fields<std::string>();
+      if (const auto* const build = std::get_if<std::string>(&found))
+        builds.emplace(plugin_key_of(alias), *build);
+    }
+    const std::vector<revision::PastRevision> history = revision::read_history(directory);
+    for (const auto& [key, pin] :
+         history.empty() ? PluginPins{} : history.back().plugins.value_or(PluginPins{})) {
+      if (const Result<std::string> build = taken_for(key, pin)) builds.emplace(key, *build);
+    }
+    for (const auto& [key, build] : builds) {
+      const std::string digest = PluginPin::parse(build).digest;
+      const FilePath copy = kept_build(directory, key, build);
+      const Result<Bytes> content = read_kept_build(copy);
+      const std::unique_ptr<FileChecksum> sum = directory.system().make_checksum();
+      if (content) sum->add(*content);
+      if (!digest.empty() && to_hex(sum->finish().bytes) != digest) faulty.push_back(copy);
+    }
+  }
+  return faulty;
+}
+
 Result<FilePath> KeptPlugins::choose(const std::string& key, const std::string& pin,
                                      const Installed& installed, const Inspect& inspect) const {
-  const std::string taken = taken_for(key, pin);
+  for (const FilePath& directory : pin.empty() ? directories_ : std::vector<FilePath>{}) {
+    const records::Record record{directory, records::Kind::PluginVersions};
+    const records::Read<PluginPins> running = record.read_fields<PluginPins>();
+    if (const auto* const damage = std::get_if<records::Damaged>(&running))
+      return record.refusal(*damage);
+  }
+  const Result<std::string> recorded = taken_for(key, pin);
+  if (!recorded) return recorded.error();
+  const std::string& taken = *recorded;
   const PluginPin wanted = PluginPin::parse(taken);
   const auto found = installed.find(key);
   const Candidate* const own =
@@ -125,7 +180,7 @@ Result<FilePath> KeptPlugins::choose(const std::string& key, const std::string& 
     if (copy->is_usable) return own != nullptr && own->pin == copy->pin ? FilePath{} : file;
     source = copy->source;
   }
-  if (own == nullptr || taken == damaged_pin) return missing_build(key, wanted, installed);
+  if (own == nullptr) return missing_build(key, wanted, installed);
   const PluginPin local = PluginPin::parse(own->pin);
   if (wanted.digest.empty()) {
     // Release 0.3.0 gave its own version to what it compiled.
@@ -151,18 +206,18 @@ Status KeptPlugins::keep(
       const std::string pin = document.plugins.contains(key) ? document.plugins.at(key)
                                                              : PluginPin::parse(build).version;
       // A program's record may name the build that stood for the pin under an earlier release.
-      const std::string earlier = taken_for(key, pin);
+      const Result<std::string> taken = taken_for(key, pin);
+      const std::string earlier = taken ? *taken : pin;
       const bool is_rebuilt = PluginPin::parse(earlier).is_foreign_to(PluginPin::parse(build)) &&
                               !PluginPin::parse(earlier).digest.empty();
       // The aliases come first, because `choose` takes no kept build for another pin.
       for (const std::string& each : {is_rebuilt ? earlier : pin, pin}) {
-        const FilePath alias = place / kept_name(key, each, "pin");
-        if (each == build || revision::read_checked_record<std::string>(alias) == build) continue;
-        if (Status written = revision::write_checked_record(alias, build); !written) return written;
+        if (each == build) continue;
+        if (Status written = kept_alias(directory, key, each).update_fields(build); !written)
+          return written;
       }
-      const FilePath copy = place / kept_name(key, build, "so");
-      const Result<FileInput> kept = copy.system().open(copy.string());
-      const Result<Bytes> present = kept ? kept->read(0, kept->size) : kept.error();
+      const FilePath copy = kept_build(directory, key, build);
+      const Result<Bytes> present = read_kept_build(copy);
       if (present && *present == *bytes) continue;
       if (Status written = copy.replace(*bytes); !written) return written;
     }
@@ -176,35 +231,48 @@ Status KeptPlugins::record_versions(const revision::Document& document,
   if (document.plugins.contains(revision::all_pinned)) return {};
   PluginPins running;
   for (const auto& [key, build] : builds) running[key] = PluginPin::parse(build).version;
-  if (versions().value_or(PluginPins{}) == running) return {};
+  const records::Read<PluginPins> found = versions();
+  const PluginPins* const recorded = std::get_if<PluginPins>(&found);
+  if (recorded == nullptr ? running.empty() : *recorded == running) return {};
   for (const FilePath& directory : directories_) {
     Status written =
-        revision::write_checked_record(directory / folder / kept_versions_file, running);
+        records::Record{directory, records::Kind::PluginVersions}.write_fields(running);
     if (!written) return written;
   }
   return {};
 }
 
 void KeptPlugins::forget(const std::string& key, const std::string& version) const {
-  for (const FilePath& directory : directories_)
-    (directory / folder / kept_name(key, version, "pin")).discard();
+  for (const FilePath& directory : directories_) kept_alias(directory, key, version).discard();
 }
 
 void KeptPlugins::drop_unused(const revision::Revision& revision) const {
   for (const FilePath& directory : directories_) {
     const std::vector<FilePath> files = (directory / folder).readable_entries();
     if (files.empty()) continue;
-    std::set<std::string> needed{kept_versions_file};
+    std::set<std::string> needed{
+        records::Record{directory, records::Kind::PluginVersions}.path().string()};
+    bool is_certain = true;
     const auto add = [&](const PluginPins& pins) {
-      for (const auto& [key, pin] : pins)
-        needed.insert({kept_name(key, pin, "pin"), kept_name(key, taken_for(key, pin), "so")});
+      for (const auto& [key, pin] : pins) {
+        const Result<std::string> taken = taken_for(key, pin);
+        is_certain = is_certain && taken.ok() && !pin.empty();
+        needed.insert(kept_alias(directory, key, pin).path().string());
+        if (taken) needed.insert(kept_build(directory, key, *taken).string());
+      }
     };
     for (const revision::Document& document : revision.documents) add(pins_for(document));
     for (const revision::Document& each : ProgramCodes::documents_in(directory)) add(each.plugins);
     for (const revision::PastRevision& past : revision::read_history(directory))
       add(past.plugins.value_or(PluginPins{}));
+    // A damaged record may have named any of the builds.
+    if (!is_certain) continue;
+    for (const records::Record& alias :
+         records::records_in(directory, records::Kind::PluginAlias)) {
+      if (!needed.contains(alias.path().string())) alias.discard();
+    }
     for (const FilePath& file : files) {
-      if (!needed.contains(file.filename())) file.discard();
+      if (!needed.contains(file.string())) file.discard();
     }
   }
 }

@@ -14,7 +14,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/control/file_path.h"
+#include "apps/control/records/record.h"
 #include "apps/control/revision/revision.h"
 
 namespace parley {
@@ -38,11 +38,14 @@ class KeptPlugins {
   explicit KeptPlugins(std::vector<FilePath> directories) : directories_(std::move(directories)) {}
 
   /// The pins of a stored document, with the versions that the node runs of the other plugins. As
-  /// in release 0.3.0, a start takes another version of those from `offered`.
+  /// in release 0.3.0, a start takes another version of those from `offered`. If the record of
+  /// the versions is damaged, their pins are empty, and `choose` refuses them.
   revision::PluginPins pins_for(const revision::Document& document,
                                 const Installed& offered = {}) const;
   bool has_copy(const std::string& key, const std::string& pin) const;
   bool is_empty() const;
+  /// The copies of the builds that the node has last run or taken, if they are missing or damaged.
+  std::vector<FilePath> faulty_copies() const;
 
   /// The file to load for the pin. It is empty if that is the installed one.
   Result<FilePath> choose(const std::string& key, const std::string& pin,
@@ -67,8 +70,8 @@ class KeptPlugins {
                                             const Installed& installed);
 
  private:
-  std::optional<revision::PluginPins> versions() const;
-  std::string taken_for(const std::string& key, const std::string& pin) const;
+  records::Read<revision::PluginPins> versions() const;
+  Result<std::string> taken_for(const std::string& key, const std::string& pin) const;
   std::vector<FilePath> copies_of(const std::string& key, const std::string& pin) const;
 
   std::vector<FilePath> directories_;

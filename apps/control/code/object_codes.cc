@@ -22,8 +22,8 @@ constexpr Duration upgrade_review_interval = 100ms;
 constexpr Duration frozen_checkpoint_timeout = 600s;
 
 /// It exists while nothing shows that the node's build is one that may read the object's log.
-FilePath unconfirmed_build_marker(const FilePath& directory, const ObjectEntry& object) {
-  return directory / (object.storage_name() + ".unconfirmed");
+records::Record unconfirmed_build_marker(const FilePath& directory, const ObjectEntry& object) {
+  return {directory, records::Kind::UnconfirmedBuild, object.storage_name()};
 }
 
 bool has_founded_history(const Node& kernel, InstanceId object) {
@@ -81,20 +81,20 @@ Status ObjectCodes::claim(Replica& replica, bool has_data) {
   if (!has_data || (guarantees & PARLEY_GUARANTEE_PARTITIONS) != 0)
     record_.erase(object.storage_name());
   const auto written = record_.find(object.storage_name());
-  const FilePath unconfirmed = unconfirmed_build_marker(directory_, object);
-  const FilePath inherited = directory_ / (object.storage_name() + ".inherited");
-  if (has_data && !built.build.empty() && !unconfirmed.is_file() && had_other_build) {
-    if (Status marked = inherited.replace({}); !marked) return marked;
+  const records::Record unconfirmed = unconfirmed_build_marker(directory_, object);
+  const records::Record inherited{directory_, records::Kind::InheritedLog, object.storage_name()};
+  if (has_data && !built.build.empty() && !unconfirmed.exists() && had_other_build) {
+    if (Status marked = inherited.write({}); !marked) return marked;
   }
-  if (inherited.is_file()) peers_.accept_other_machine_code(replica.id);
+  if (inherited.exists()) peers_.accept_other_machine_code(replica.id);
   // Release 0.3.0 recorded no build, so the node can only take its own for that one.
   if (written != record_.end() && written->second == replica.code) written->second = built;
   replica.is_new = !has_data || (is_observed && written == record_.end());
   // An empty replica appends records too, so the log cannot tell this to the next start.
-  if (unconfirmed.is_file()) {
+  if (unconfirmed.exists()) {
     replica.is_new = true;
   } else if (replica.is_new && !built.build.empty()) {
-    if (Status marked = unconfirmed.replace({}); !marked) return marked;
+    if (Status marked = unconfirmed.write({}); !marked) return marked;
   }
   replica.has_checkpoint = is_marked_frozen(directory_, object.storage_name());
   // An upgrade that turns out to be compatible also ends the freeze.
@@ -317,9 +317,8 @@ void ObjectCodes::take_checkpoint(Replica& replica) {
     if (!result || !result->written || changes != replica.changes) return;
     const std::string& name = entry_of(replica).name;
     const Status marked =
-        directory_.empty()
-            ? Status{}
-            : frozen_marker(directory_, entry_of(replica).storage_name()).replace({});
+        directory_.empty() ? Status{}
+                           : frozen_marker(directory_, entry_of(replica).storage_name()).write({});
     if (!marked) return environment_.shut_down(marked.error());
     replica.has_checkpoint = true;
     environment_.log(LogLevel::Info, "object " + name + ": frozen on a snapshot");

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/code/peer_codes.h"
-#include "apps/control/revision/checked_record.h"
+#include "apps/control/records/record.h"
 #include "apps/control/revision/plugin_pin.h"
 #include "apps/control/revision/revision_control.h"
 #include "core/kernel/recovery/guard.h"
@@ -13,7 +13,6 @@ constexpr std::size_t announced_pins_max = 64;  ///< A hello has at most 64 KiB.
 constexpr std::uint16_t pin_entry_bit = 0x8000;
 constexpr std::size_t remembered_pins_max = 128;
 constexpr std::size_t remembered_pin_size_max = 200;
-constexpr const char* peer_builds_file = "peers.builds";
 
 bool is_rebuilt_pin(const std::string& pin, const std::string& other) {
   return revision::PluginPin::parse(pin).is_rebuild_of(revision::PluginPin::parse(other));
@@ -50,8 +49,8 @@ ByteView after_codes(ByteView extensions) {
 PeerCodes::PeerCodes(NodeEnvironment& environment) : environment_(environment) {
   follow_tables();
   if (own_pins_.empty()) return;
-  remembered_ = revision::read_checked_record<decltype(remembered_)>(environment.directory() /
-                                                                     peer_builds_file)
+  remembered_ = records::Record{environment.directory(), records::Kind::PeerBuilds}
+                    .find_fields<decltype(remembered_)>()
                     .value_or(decltype(remembered_){});
 }
 
@@ -171,9 +170,9 @@ bool PeerCodes::remember_build(PrincipalId peer, InstanceId object, bool is_foun
   builds[name] = pin;
   // Without the record, a peer that loses its disk only has to be given this node's build.
   if (std::ranges::any_of(builds, is_other) || is_known)
-    static_cast<void>(
-        revision::write_checked_record(environment_.directory() / peer_builds_file, remembered_)
-            .ok());
+    static_cast<void>(records::Record{environment_.directory(), records::Kind::PeerBuilds}
+                          .write_fields(remembered_)
+                          .ok());
   return true;
 }
 

@@ -2,7 +2,7 @@
 #include "apps/control/code/program_codes.h"
 
 #include "apps/assembly/program_upgrade.h"
-#include "apps/control/revision/checked_record.h"
+#include "apps/control/records/record.h"
 #include "apps/control/revision/differences.h"
 #include "apps/control/revision/revision_control.h"
 #include "apps/control/start/first_document.h"
@@ -39,23 +39,23 @@ namespace {
 using revision::LogWriter;
 using revision::LogWriters;
 
-FilePath writers_file(const FilePath& directory, InstanceId instance) {
-  return directory / (std::to_string(instance.value) + ".code");
+records::Record writers_file(const FilePath& directory, InstanceId instance) {
+  return {directory, records::Kind::LogWriters, std::to_string(instance.value)};
 }
 
-std::optional<LogWriters> read_writers(const FilePath& directory, InstanceId instance) {
-  return revision::read_checked_record<LogWriters>(writers_file(directory, instance));
+/// Nullopt if the record is missing, as beside a log of an earlier release. Damage matters only if
+/// there is a log to replay, which `has_log` says.
+Result<std::optional<LogWriters>> read_writers(const records::Record& record, bool has_log) {
+  const records::Read<LogWriters> found = record.read_fields<LogWriters>();
+  const auto* const damage = std::get_if<records::Damaged>(&found);
+  if (damage != nullptr && has_log) return record.refusal(*damage);
+  const LogWriters* const writers = std::get_if<LogWriters>(&found);
+  return writers == nullptr ? std::nullopt : std::optional{*writers};
 }
 
-/// Only a log of an earlier release may be replayed without a record of its writer.
-Status check_writers_intact(const FilePath& directory, InstanceId instance, const Recovered& log) {
-  const FilePath file = writers_file(directory, instance);
-  if (last_of(log).value == 0 || !file.is_file() || read_writers(directory, instance)) return {};
-  return Error{
-      ErrorCode::Configuration,
-      file.string() +
-          " is damaged or unreadable, so the node cannot tell which code wrote the log. If the "
-          "sources, constants and plugins are those that it last ran, remove the file"};
+/// For callers that replay nothing.
+std::optional<LogWriters> find_writers(const records::Record& record) {
+  return *read_writers(record, false);
 }
 
 /// A backend with a `program_digest` is checked against cluster.toml, which knows of SUCCEEDS.
@@ -86,9 +86,9 @@ Result<std::shared_ptr<const Tables>> tables_of_writer(const LogWriter& writer,
 /// document has written the log.
 bool has_lost_other_writer(const FilePath& directory, const Tables& tables, InstanceId instance,
                            const ProgramCodes::ReadTables& read) {
-  const Result<std::string> kept = kept_document(directory).read();
+  const std::optional<std::string> kept = kept_document(directory).find();
   if (!kept || tables.deployment.revision > 0 || tables.instance(instance)->store.name.empty() ||
-      !writers_file(directory, instance).is_missing())
+      writers_file(directory, instance).exists())
     return false;
   const auto earlier = read({*kept});
   if (!earlier) return false;
@@ -151,24 +151,25 @@ Status ProgramCodes::prepare(const Tables& next, std::map<InstanceId, Recovered>
 }
 
 Status ProgramCodes::claim(const ObjectEntry& object, const Recovered& log) {
-  if (Status intact = check_writers_intact(environment_.directory(), object.instance, log); !intact)
-    return intact;
+  const records::Record record = writers_file(environment_.directory(), object.instance);
+  const auto stored = read_writers(record, last_of(log).value > 0);
+  if (!stored) return stored.error();
+  const std::optional<LogWriters>& found = *stored;
   const std::uint64_t code = code_of_backend(object);
-  const std::optional<LogWriters> found = read_writers(environment_.directory(), object.instance);
   if (found && found->latest.code != code && last_of(log).value > 0)
     return other_source_error("the backend of object " + object.name, "");
   documents_[object.instance];
   if (found && found->latest.code == code) return {};
-  return write_checked_record(writers_file(environment_.directory(), object.instance),
-                              LogWriters{.latest = {code}});
+  return record.write_fields(LogWriters{.latest = {code}});
 }
 
 Status ProgramCodes::claim(const Tables& next, const ProgramEntry& program, Recovered& log,
                            bool is_running) {
   const InstanceId id = program.instance;
-  if (Status intact = check_writers_intact(environment_.directory(), id, log); !intact)
-    return intact;
-  const std::optional<LogWriters> found = read_writers(environment_.directory(), id);
+  const records::Record record = writers_file(environment_.directory(), id);
+  const auto stored = read_writers(record, last_of(log).value > 0);
+  if (!stored) return stored.error();
+  const std::optional<LogWriters>& found = *stored;
   LogWriters writers{.latest = {next.instance(id)->code, to_bytes(program.document)}};
   if (found && last_of(log).value > 0) {
     writers.earlier =
@@ -197,10 +198,7 @@ Status ProgramCodes::claim(const Tables& next, const ProgramEntry& program, Reco
                                  : CoverageMark::ProgramUpgradedAtStart);
   }
   if (writers.snapshot_index == 0) writers.earlier = {};
-  if (!found || revision::encode_fields(*found) != revision::encode_fields(writers)) {
-    Status written = write_checked_record(writers_file(environment_.directory(), id), writers);
-    if (!written) return written;
-  }
+  if (Status written = record.update_fields(writers); !written) return written;
   documents_[id] = program.document;
   if (writers.snapshot_index > 0) environment_.write_log(as_changes(id, log));
   return {};
@@ -210,20 +208,18 @@ Status ProgramCodes::claim(const Tables& next, const ProgramEntry& program, Reco
 Status ProgramCodes::follow_document(const Tables& next, const ProgramEntry& program) {
   const InstanceId id = program.instance;
   if (documents_.at(id) == program.document) return {};
-  LogWriters writers = read_writers(environment_.directory(), id).value_or(LogWriters{});
+  const records::Record record = writers_file(environment_.directory(), id);
+  LogWriters writers = find_writers(record).value_or(LogWriters{});
   writers.latest = {next.instance(id)->code, to_bytes(program.document)};
   // The previous record has the same code, so a full disk need not stop the node.
-  if (write_checked_record(writers_file(environment_.directory(), id), writers))
-    documents_[id] = program.document;
+  if (record.write_fields(writers)) documents_[id] = program.document;
   return {};
 }
 
 std::vector<revision::Document> ProgramCodes::documents_in(const FilePath& directory) {
   std::vector<revision::Document> documents;
-  for (const FilePath& file : directory.readable_entries()) {
-    if (!file.filename().ends_with(".code")) continue;
-    const LogWriters writers =
-        revision::read_checked_record<LogWriters>(file).value_or(LogWriters{});
+  for (const records::Record& record : records::records_in(directory, records::Kind::LogWriters)) {
+    const LogWriters writers = find_writers(record).value_or(LogWriters{});
     for (const LogWriter* writer : {&writers.latest, &writers.earlier}) {
       if (auto document = revision::decode_document(writer->document))
         documents.push_back(*std::move(document));
@@ -241,12 +237,12 @@ Status ProgramCodes::check(const FilePath& directory, const Tables& tables, Prin
       return other_source_error(route.name, "");
   }
   for (const ObjectEntry& object : tables.deployment.objects) {
-    const std::optional<LogWriters> found = read_writers(directory, object.instance);
+    const std::optional<LogWriters> found = find_writers(writers_file(directory, object.instance));
     if (found && code_of_backend(object) != 0 && found->latest.code != code_of_backend(object))
       return other_source_error("the backend of object " + object.name, "");
   }
   for (const ProgramEntry& program : tables.deployment.programs) {
-    const std::optional<LogWriters> found = read_writers(directory, program.instance);
+    const std::optional<LogWriters> found = find_writers(writers_file(directory, program.instance));
     if (!found || found->latest.code == tables.instance(program.instance)->code) continue;
     const auto earlier = tables_of_writer(found->latest, program, read);
     if (!earlier) return earlier.error();

@@ -1,9 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/recover/generation.h"
 
-#include "apps/control/code/kept_plugins.h"
+#include "apps/control/records/record.h"
 #include "apps/control/recover/saved_state.h"
-#include "apps/control/revision/checked_record.h"
 #include "apps/control/revision/cluster_identity.h"
 #include "apps/control/revision/revision_file.h"
 #include "apps/control/start/cluster_record.h"
@@ -16,8 +15,12 @@ constexpr std::string_view earlier_generation_notice =
     "`parley recover` has replaced the data in this folder. `parley objects salvage` can read it.\n"
     "Delete the folder once you have checked the recovered store.\n";
 
+records::Record generation_order(const FilePath& directory) {
+  return {directory, records::Kind::NextGeneration};
+}
+
 std::optional<revision::Revision> ordered_revision(const FilePath& directory) {
-  const auto bytes = revision::read_checked_record<Bytes>(directory / next_generation_file);
+  const auto bytes = generation_order(directory).find_fields<Bytes>();
   return bytes ? revision::decode_revision(*bytes) : std::nullopt;
 }
 
@@ -27,17 +30,12 @@ std::optional<revision::Revision> decided_revision(const FilePath& directory) {
   return state ? revision::decode_revision(state->decided) : std::nullopt;
 }
 
-/// The kept builds stay, because the new revision pins them too.
-bool outlives_generation(const std::string& name) {
-  return name == "lock" || name == "reserve" || name == KeptPlugins::folder ||
-         name == next_generation_file || name.starts_with(saved_state_prefix) ||
-         name.starts_with(earlier_generation_prefix);
-}
-
 /// A folder without the notice is one that a crash has left unfinished.
 FilePath folder_for_earlier_files(const FilePath& directory) {
   for (unsigned number = 1;; ++number) {
-    FilePath folder = directory / (std::string{earlier_generation_prefix} + std::to_string(number));
+    const records::Record earlier{directory, records::Kind::EarlierGeneration,
+                                  std::to_string(number)};
+    FilePath folder = earlier.path();
     if (!(folder / "README").is_file()) return folder;
   }
 }
@@ -46,8 +44,9 @@ Status move_files_aside(const FilePath& directory, ControlLog& log) {
   const FilePath aside = folder_for_earlier_files(directory);
   Result<std::vector<FilePath>> entries = directory.entries();
   if (!entries) return entries.error();
-  std::erase_if(*entries,
-                [](const FilePath& each) { return outlives_generation(each.filename()); });
+  std::erase_if(*entries, [](const FilePath& each) {
+    return records::outlives_recovery(records::entry_name(each));
+  });
   if (entries->empty() && !aside.is_directory()) return {};
   if (Status made = aside.make_directory(); !made) return made;
   for (const FilePath& entry : *entries) {
@@ -94,7 +93,7 @@ bool supersedes(const revision::Revision& later, const FilePath& directory) {
 Status order_generation(const FilePath& directory, const revision::Revision& later) {
   PARLEY_ASSERT(later.recovery.has_value());
   if (Status made = directory.make_directory(); !made) return made;
-  return revision::write_checked_record(directory / next_generation_file, encode_revision(later));
+  return generation_order(directory).write_fields(encode_revision(later));
 }
 
 Status enter_latest_generation(const std::vector<FilePath>& directories, ControlLog& log) {
@@ -109,7 +108,7 @@ Status enter_latest_generation(const std::vector<FilePath>& directories, Control
     if (supersedes(*latest, directory)) {
       if (Status entered = enter_generation(directory, *latest, log); !entered) return entered;
     }
-    (directory / next_generation_file).discard();
+    generation_order(directory).discard();
   }
   return {};
 }

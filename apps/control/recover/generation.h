@@ -11,9 +11,6 @@
 
 namespace parley::recover {
 
-inline constexpr std::string_view next_generation_file = "revision.recovered";
-inline constexpr std::string_view earlier_generation_prefix = "before-recovery.";
-
 /// Whether the revision is of a later generation of the cluster that the directory belongs to.
 bool supersedes(const revision::Revision& later, const FilePath& directory);
 

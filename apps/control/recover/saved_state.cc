@@ -3,6 +3,7 @@
 
 #include <fmt/core.h>
 
+#include "apps/control/records/record.h"
 #include "core/base/codec.h"
 #include "core/base/digest.h"
 
@@ -12,21 +13,30 @@ namespace {
 constexpr std::size_t saved_part_head_size = 12;
 
 std::string saved_prefix_of(std::uint64_t recovery) {
-  return fmt::format("{}{:016x}.", saved_state_prefix, recovery);
+  return fmt::format("{:016x}.", recovery);
 }
 
 }  // namespace
 
 FilePath saved_state_file(const FilePath& directory, std::uint64_t recovery, InstanceId source) {
-  return directory / (saved_prefix_of(recovery) + std::to_string(source.value));
+  return records::Record{directory, records::Kind::SavedState,
+                         saved_prefix_of(recovery) + std::to_string(source.value)}
+      .path();
 }
 
 void discard_other_saved_states(const FilePath& directory, std::uint64_t recovery) {
-  for (const FilePath& entry : directory.readable_entries()) {
-    const std::string name = entry.filename();
-    if (name.starts_with(saved_state_prefix) && !name.starts_with(saved_prefix_of(recovery)))
-      entry.discard();
+  for (const records::Record& state : records::records_in(directory, records::Kind::SavedState)) {
+    if (!state.key().starts_with(saved_prefix_of(recovery))) state.discard();
   }
+}
+
+bool is_saved_state_intact(const FilePath& file) {
+  const Result<FileInput> input = file.system().open(file.string());
+  SavedStateReader reader{file};
+  for (std::uint64_t part = 0; input && reader.end() < input->size; ++part) {
+    if (!reader(part)) return false;
+  }
+  return input.ok();
 }
 
 Result<bool> SavedStateWriter::write_some() {
@@ -58,6 +68,7 @@ Result<Bytes> SavedStateReader::operator()(std::uint64_t number) {
     const std::uint64_t begin = offset_ + saved_part_head_size;
     if (begin + size > input->size) return damage;
     if (number_ == number) {
+      end_ = begin + size;
       Result<Bytes> part = input->read(begin, size);
       if (part && fingerprint(*part) != in.u64()) return damage;
       return part;

@@ -11,12 +11,13 @@
 
 namespace parley::recover {
 
-inline constexpr std::string_view saved_state_prefix = "saved.";
-
 /// `recovery` is Generation::id, and `source` the instance that the state was taken from.
 FilePath saved_state_file(const FilePath& directory, std::uint64_t recovery, InstanceId source);
 /// Removes the files of all other recoveries, which were abandoned.
 void discard_other_saved_states(const FilePath& directory, std::uint64_t recovery);
+
+/// Reads the whole file. One that ends between two parts passes.
+bool is_saved_state_intact(const FilePath& file);
 
 class SavedStateWriter {
  public:
@@ -38,11 +39,14 @@ class SavedStateReader {
  public:
   explicit SavedStateReader(FilePath file) : file_(std::move(file)) {}
   Result<Bytes> operator()(std::uint64_t number);
+  /// Where the part after the one that was read last begins.
+  std::uint64_t end() const { return end_; }
 
  private:
   FilePath file_;
   std::uint64_t number_ = 0;  ///< Of the part that begins at `offset_`.
   std::uint64_t offset_ = 0;
+  std::uint64_t end_ = 0;
 };
 
 }  // namespace parley::recover

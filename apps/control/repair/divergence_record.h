@@ -7,7 +7,7 @@
 #include <cstdint>
 #include <string>
 
-#include "apps/control/file_path.h"
+#include "apps/control/records/record.h"
 #include "core/base/duration.h"
 #include "core/base/result.h"
 
@@ -25,19 +25,20 @@ enum class Divergence : std::uint8_t {
 /// The other members were available at the time of the approval, and may fail afterwards.
 inline constexpr Duration approval_lifetime = 30s;
 
+std::optional<Divergence> decode_divergence(std::string_view text);
+
 class DivergenceRecord {
  public:
   DivergenceRecord(const FilePath& directory, const std::string& object)
-      : path_(directory / ("diverged." + object)) {}
+      : record_(directory, records::Kind::Divergence, object) {}
 
   /// A file that cannot be understood counts as Repeated.
   Divergence read() const;
   Status write(Divergence stage) const;
   bool is_older_than(Duration age) const;
-  const FilePath& path() const { return path_; }
 
  private:
-  FilePath path_;
+  records::Record record_;
 };
 
 }  // namespace parley

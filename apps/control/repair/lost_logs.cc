@@ -29,8 +29,7 @@ Status LostLogs::prepare(Boot& boot) {
   for (auto& [id, log] : logs_) {
     log.was_empty = !boot.recovered.contains(id) || last_of(boot.recovered.at(id)).value == 0;
     // A damaged store has been replaced by an empty one.
-    if (log.marker.empty() || (!(has_damaged_store_ && *log.was_empty) && !log.marker.is_file()))
-      continue;
+    if (!log.marker || (!(has_damaged_store_ && *log.was_empty) && !log.marker->exists())) continue;
     const InstanceRoute& route = *tables_.instance(id);
     if (Status recorded = lose(route); !recorded) return recorded;
     if (tables_.deployment.object(id) == nullptr) boot.suspended[id] = obstacle(route);
@@ -49,10 +48,10 @@ void LostLogs::follow_tables(const std::map<InstanceId, Recovered>& logs) {
     const std::string name =
         object == nullptr ? std::to_string(route->id.value) : object->storage_name();
     if (recovery::is_durable(tables_, *route))
-      log.marker = environment_.directory() / ("emptied." + name);
+      log.marker.emplace(environment_.directory(), records::Kind::EmptiedLog, name);
   }
   for (const auto& [id, log] : earlier) {
-    if (!log.marker.empty()) log.marker.discard();
+    if (log.marker) log.marker->discard();
   }
 }
 
@@ -104,11 +103,11 @@ void LostLogs::find_losses() {
         is_shown_lost(route, log) ||
         (object != nullptr && log.was_empty.has_value() && found.contains(object->predecessor));
     if (is_lost && log.stage == Stage::Intact) {
-      if (!log.marker.empty()) found.insert(id);
+      if (log.marker) found.insert(id);
       if (const Status recorded = lose(route); !recorded) environment_.shut_down(recorded.error());
     }
     // All nodes that held the volatile state have restarted, so the object begins empty.
-    if (!is_lost && log.stage == Stage::Lost && log.marker.empty()) log.stage = Stage::Intact;
+    if (!is_lost && log.stage == Stage::Lost && !log.marker) log.stage = Stage::Intact;
     if (log.stage != Stage::Lost || object != nullptr ||
         environment_.kernel().suspension(id) != nullptr)
       continue;
@@ -127,7 +126,7 @@ bool LostLogs::is_shown_lost(const InstanceRoute& route, const Log& log) const {
   }
   if (!(objectors & trusted_witnesses(route)).empty() || objectors.size() > liars_max) return true;
   const RecoveryGuard* const guard = environment_.kernel().recovery_guard();
-  if (guard == nullptr || !guard->loss() || !log.was_empty || log.marker.empty()) return false;
+  if (guard == nullptr || !guard->loss() || !log.was_empty || !log.marker) return false;
   // The damage may be in another store. And the right directory may have returned, after the node's
   // objects had recovered on an empty one.
   return *log.was_empty ||
@@ -141,7 +140,7 @@ Status LostLogs::lose(const InstanceRoute& route) {
   log.committed.reset();
   if (tables_.deployment.object(route.id) != nullptr)
     environment_.log(LogLevel::Warning, "object " + route.name + ": " + obstacle(route));
-  return log.marker.empty() || log.marker.is_file() ? Status{} : log.marker.replace({});
+  return !log.marker || log.marker->exists() ? Status{} : log.marker->write({});
 }
 
 bool LostLogs::is_in(Stage stage, InstanceId instance) const {
@@ -225,7 +224,7 @@ void LostLogs::review(const InstanceRoute& route, const InstanceHealth& health) 
   witness_.dismiss_objections(route.id);
   if (log.stage != Stage::Lost) return;  // Too few have objected to be believed.
   witness_.on_rejoined(route.id);
-  if (!log.marker.empty()) log.marker.discard();
+  if (log.marker) log.marker->discard();
   log.stage = recovers ? Stage::Recovering : Stage::Rejoined;
   environment_.log(LogLevel::Info,
                    "object " + route.name + ": enough replicas are intact, so this one rejoins");
@@ -250,7 +249,7 @@ std::string LostLogs::obstacle(const InstanceRoute& route) const {
       "this replica has lost its data, and does not vote until {} intact ones answer. If there are "
       "fewer, {}",
       intact_members_needed(route),
-      logs_.at(route.id).marker.empty()
+      !logs_.at(route.id).marker
           ? "the object begins empty once its other nodes have restarted too"
           : "see \"Recover from the loss of a majority\" in docs/runbooks/backup-restore.md");
 }

@@ -11,6 +11,7 @@
 #pragma once
 
 #include "apps/control/health/instance_health.h"
+#include "apps/control/records/record.h"
 #include "apps/control/repair/log_witness.h"
 
 namespace parley {
@@ -47,7 +48,7 @@ class LostLogs {
  private:
   enum class Stage : std::uint8_t { Intact, Lost, Recovering, Rejoined };
   struct Log {
-    FilePath marker{};  ///< Empty in a volatile store.
+    std::optional<records::Record> marker{};  ///< Nullopt in a volatile store.
     Stage stage = Stage::Intact;
     Duration lost_at{};
     std::optional<std::uint64_t>

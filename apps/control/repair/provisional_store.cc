@@ -3,22 +3,24 @@
 
 #include <fmt/core.h>
 
+#include "apps/control/records/record.h"
 #include "apps/control/repair/history_monitor.h"
-#include "apps/control/revision/checked_record.h"
 #include "apps/service/coverage_mark.h"
 #include "core/kernel/recovery/object_history.h"
 
 namespace parley {
 namespace {
 
-constexpr std::string_view absent_founders_file = "founders";
 constexpr std::string_view stopped_for_rival = "an absent founder has another history";
+
+records::Record founders_file(const FilePath& directory) {
+  return {directory, records::Kind::Founders};
+}
 
 }  // namespace
 
 void ProvisionalStore::prepare(Boot& boot) {
-  known_ = stored_ = revision::read_checked_record<AbsentFounders>(environment_.directory() /
-                                                                   absent_founders_file);
+  known_ = stored_ = founders_file(environment_.directory()).find_fields<AbsentFounders>();
   if (!known_ || known_->rivals.empty()) return;
   if (boot.founding == Founding::Forced) {
     known_->absent -= std::exchange(known_->rivals, {});
@@ -54,8 +56,7 @@ void ProvisionalStore::review(const PrincipalSet& foreign) {
     has_stopped_ = true;
   }
   // The next review repeats a write that has failed.
-  if (known_ != stored_ &&
-      revision::write_checked_record(environment_.directory() / absent_founders_file, *known_))
+  if (known_ != stored_ && founders_file(environment_.directory()).write_fields(*known_))
     stored_ = known_;
   if (is_contested || known_ != stored_ || !std::exchange(has_stopped_, false)) return;
   environment_.log(LogLevel::Warning,

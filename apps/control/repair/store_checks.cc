@@ -33,7 +33,6 @@ void StoreChecks::start() {
 
 void StoreChecks::on_tick() {
   tick_->start_after(store_watch_interval);
-  record_.check(environment_);
   const std::uint64_t rate = environment_.tables().deployment.check.scrub_rate;
   const bool has_new_rate = std::exchange(rate_, rate) != rate;
   for (Watched& store : stores_) {

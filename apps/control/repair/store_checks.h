@@ -8,7 +8,6 @@
 #include <deque>
 
 #include "apps/control/node_environment.h"
-#include "apps/control/repair/record_keeper.h"
 #include "apps/control/repair/scrub_schedule.h"
 #include "apps/service/background_work.h"
 
@@ -39,6 +38,8 @@ class StoreInspector {
   virtual void begin_repair(std::size_t store, Done<Result<std::vector<InstanceId>>> done) = 0;
   /// The result says where the damaged files are now. It is empty while a snapshot is missing.
   virtual void finish_repair(std::size_t store, Done<Result<std::string>> done) = 0;
+  /// For other work on the node's directory. `done` follows on the node's thread.
+  virtual void run(std::function<void()> work, std::function<void()> done) = 0;
 };
 
 class StoreChecks {
@@ -85,7 +86,6 @@ class StoreChecks {
 
   NodeEnvironment& environment_;
   StoreInspector& inspector_ = environment_.store_inspector();
-  RecordKeeper record_{environment_.directory()};
   std::deque<Watched> stores_;
   std::optional<Pass> pass_;
   std::uint64_t rate_ = 0;

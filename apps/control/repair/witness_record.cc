@@ -1,24 +1,23 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/repair/witness_record.h"
 
-#include "apps/control/revision/checked_record.h"
+#include "apps/control/records/record.h"
 
 namespace parley {
 namespace {
 
-constexpr const char* witness_file = "logs.seen";
 constexpr std::size_t reported_starts_max = 16;
 constexpr std::size_t kept_lengths_max = 1'024;  ///< A hello has at most 64 KiB.
 
 }  // namespace
 
 WitnessRecord WitnessRecord::read(const FilePath& folder) {
-  return revision::read_checked_record<WitnessRecord>(folder / witness_file)
-      .value_or(WitnessRecord{});
+  return records::Record{folder, records::Kind::Witness}.find_fields<WitnessRecord>().value_or(
+      WitnessRecord{});
 }
 
 Status WitnessRecord::write(const FilePath& folder) const {
-  return revision::write_checked_record(folder / witness_file, *this);
+  return records::Record{folder, records::Kind::Witness}.write_fields(*this);
 }
 
 const LogMark* WitnessRecord::mark_of(InstanceId log, PrincipalId peer) const {

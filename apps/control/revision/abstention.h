@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A voter that has lost its disk may have forgotten a vote, and could then help to decide a second
-// revision under the same version. It abstains until the other voters show that no such vote
-// counts.
+// A voter that has lost its disk, or both copies of `revision`, may have forgotten a vote, and
+// could then help to decide a second revision under the same version. It abstains until the other
+// voters show that no such vote counts.
 #pragma once
 
 #include "core/base/principal_set.h"
@@ -28,6 +28,8 @@ class Abstention {
     abstains_ = !has_recovered_ && (!is_vouched_for || (abstains_ && others_suffice));
   }
   bool abstains() const { return abstains_; }
+  /// Whether the other voters have shown that no forgotten vote counts.
+  bool has_recovered() const { return has_recovered_; }
 
  private:
   bool has_recovered_ = false;

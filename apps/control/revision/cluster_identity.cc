@@ -1,12 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/revision/cluster_identity.h"
 
-#include "apps/control/revision/checked_record.h"
+#include "apps/control/records/record.h"
 
 namespace parley::revision {
 namespace {
-
-constexpr std::string_view history_ids_file = "histories";
 
 HistoryIds earliest_of(HistoryIds ids) {
   while (ids.size() > identity_ids_max) ids.erase(std::prev(ids.end()));
@@ -32,11 +30,12 @@ Kinship compare_ids(const HistoryIds& left, const HistoryIds& right) {
 }
 
 HistoryIds read_history_ids(const FilePath& directory) {
-  return read_checked_record<HistoryIds>(directory / history_ids_file).value_or(HistoryIds{});
+  return records::Record{directory, records::Kind::Histories}.find_fields<HistoryIds>().value_or(
+      HistoryIds{});
 }
 
 Status write_history_ids(const FilePath& directory, const HistoryIds& ids) {
-  return write_checked_record(directory / history_ids_file, ids);
+  return records::Record{directory, records::Kind::Histories}.write_fields(ids);
 }
 
 }  // namespace parley::revision

@@ -41,6 +41,7 @@ Bytes IdentityGuard::claim() const {
 }
 
 bool IdentityGuard::is_vouched_for() const {
+  if (has_lost_vote_) return false;
   const Node& kernel = environment_.kernel();
   const auto* const exchange = histories::HistoryExchange::of(kernel);
   if (exchange == nullptr) return true;

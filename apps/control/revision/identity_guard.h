@@ -4,6 +4,7 @@
 #pragma once
 
 #include "apps/control/node_environment.h"
+#include "apps/control/records/record.h"
 #include "apps/control/revision/cluster_identity.h"
 #include "core/kernel/recovery/lineage.h"
 
@@ -23,6 +24,8 @@ class IdentityGuard {
   const HistoryIds& histories() const { return histories_; }
   /// As in Abstention::review.
   bool is_vouched_for() const;
+  /// Whether the node has started with the marker that it has lost its vote (revision_file.h).
+  bool has_lost_vote() const { return has_lost_vote_; }
 
   /// From the peer's hello.
   void on_greeted(PrincipalId peer, const std::optional<ClusterIdentity>& claimed,
@@ -55,6 +58,8 @@ class IdentityGuard {
   void judge(PrincipalId peer);
 
   NodeEnvironment& environment_;
+  bool has_lost_vote_ =
+      records::Record{environment_.directory(), records::Kind::LostRevision}.exists();
   ClusterIdentity own_;
   Generation generation_;
   HistoryIds histories_;

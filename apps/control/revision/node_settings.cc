@@ -3,11 +3,9 @@
 
 #include <array>
 
-#include "apps/control/revision/checked_record.h"
+#include "apps/control/records/record.h"
 
 namespace parley::revision {
-
-constexpr std::string_view node_settings_file = "settings.own";
 
 auto fields_of(MaybeConst<NodeSettings> auto& s) {
   return std::tie(s.values, s.file, s.first, s.revision);
@@ -125,12 +123,11 @@ void NodeSettings::follow(std::uint64_t number, const SettingValues& applied,
 }
 
 std::optional<NodeSettings> read_node_settings(const FilePath& directory) {
-  return read_checked_record<NodeSettings>(directory / node_settings_file);
+  return records::Record{directory, records::Kind::Settings}.find_fields<NodeSettings>();
 }
 
 Status write_node_settings(const FilePath& directory, const NodeSettings& settings) {
-  if (read_node_settings(directory) == settings) return {};
-  return write_checked_record(directory / node_settings_file, settings);
+  return records::Record{directory, records::Kind::Settings}.update_fields(settings);
 }
 
 }  // namespace parley::revision

@@ -73,6 +73,7 @@ class Reconciler {
   /// Collects the reports of all nodes for a while. Without it, `progress` settles only at a voter.
   void watch();
   ChangeProgress progress() const;
+  const Abstention& abstention() const { return abstention_; }
   /// From the latest reports, without asking. They are current only during a `watch`.
   Survey last_survey() const { return peers_.survey(heard()); }
   const PeerTable& peers() const { return peers_; }

@@ -102,6 +102,7 @@ void RevisionControl::poll() {
   if (RevisionControl::identity() == nullptr) return;
   // Before the first apply, nodes exchange reports only during a watch.
   losses_.objects_to_renew().empty() ? renewal_.poll() : reconciler_.watch();
+  if (has_loss_marker_) review_lost_vote();
   const HistoryIds& ids = identity_.own().known;
   if (ids.empty() || ids == written_ids_) return timer_->start_after(ids.empty() ? 100ms : 1s);
   loader_.write_aside(
@@ -110,6 +111,14 @@ void RevisionControl::poll() {
         if (status) written_ids_ = ids;
         timer_->start_after(1s);
       });
+}
+
+/// A marker that cannot be removed costs one needless abstention after the next start.
+void RevisionControl::review_lost_vote() {
+  if (!reconciler_.abstention().has_recovered()) return reconciler_.watch();
+  has_loss_marker_ = false;
+  const records::Record marker{environment_.directory(), records::Kind::LostRevision};
+  loader_.write_aside([marker] { return marker.remove(); }, [](const Status& /*removed*/) {});
 }
 
 void RevisionControl::on_peer_greeted(PrincipalId peer, ByteView claim) {

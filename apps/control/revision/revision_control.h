@@ -87,6 +87,7 @@ class RevisionControl final : private ReconcilerHost {
   }
   IdentityGuard* identity() override;
   void poll();
+  void review_lost_vote();
   void plan(const ChangePlanner& planner, bool applies, const RevisionLoader::Planned& done,
             const Survey& survey);
   void on_stored(const Revision& revision) override;
@@ -105,6 +106,7 @@ class RevisionControl final : private ReconcilerHost {
   std::unique_ptr<ServiceDriver::Timer> delay_;
   std::string logged_;
   std::uint64_t followed_file_ = 0;
+  bool has_loss_marker_ = identity_.has_lost_vote();
 };
 
 }  // namespace parley::revision

@@ -3,11 +3,9 @@
 
 #include <fmt/core.h>
 
-#include "apps/control/revision/checked_record.h"
+#include "apps/control/records/record.h"
 
 namespace parley::revision {
-
-constexpr std::string_view history_folder = "applied.files";
 
 PastRevision past_revision_of(const Revision& revision, PluginPins builds) {
   const AppliedSettings applied = revision.applied.value_or(AppliedSettings{});
@@ -16,20 +14,20 @@ PastRevision past_revision_of(const Revision& revision, PluginPins builds) {
 }
 
 Status add_to_history(const FilePath& directory, const PastRevision& revision) {
-  const FilePath folder = directory / history_folder;
-  const FilePath file = folder / fmt::format("{:010}", revision.number);
-  if (file.is_file()) return {};
-  if (Status made = folder.make_directory(); !made) return made;
-  if (Status written = write_checked_record(file, revision); !written) return written;
-  const std::vector<FilePath> files = folder.readable_entries();
-  for (std::size_t i = 0; i + past_revisions_max < files.size(); ++i) files[i].discard();
+  const records::Record record{directory, records::Kind::PastRevision,
+                               fmt::format("{:010}", revision.number)};
+  if (record.find()) return {};
+  if (Status stored = record.write_fields(revision); !stored) return stored;
+  const auto all = records::records_in(directory, records::Kind::PastRevision);
+  for (std::size_t i = 0; i + past_revisions_max < all.size(); ++i) all[i].discard();
   return {};
 }
 
 std::vector<PastRevision> read_history(const FilePath& directory) {
   std::vector<PastRevision> history;
-  for (const FilePath& file : (directory / history_folder).readable_entries()) {
-    std::optional<PastRevision> past = read_checked_record<PastRevision>(file);
+  for (const records::Record& record :
+       records::records_in(directory, records::Kind::PastRevision)) {
+    std::optional<PastRevision> past = record.find_fields<PastRevision>();
     if (past && (history.empty() || history.back().number < past->number))
       history.push_back(*std::move(past));
   }

@@ -12,6 +12,9 @@
 namespace parley {
 namespace {
 
+constexpr const char* not_listed_reason =
+    "the cluster does not list this node; waiting for `parley apply` to add it";
+
 /// Nullopt if the peer runs an earlier release.
 std::optional<revision::ClusterIdentity> identity_in(const ClusterHint& hint) {
   Reader in{hint.identity};  // Later releases may append to it.
@@ -52,8 +55,7 @@ ClusterJoin::ClusterJoin(JoinEnvironment& environment, const Deployment& file, P
   }
   // The nodes of a process start together, and the peers may be waiting for one that has data.
   for (const PrincipalId node : (local - PrincipalSet{self}).members()) {
-    if ((directory_.parent_path() / file.principals[node.value].name / "cluster.toml").is_file())
-      return;
+    if (is_claimed(directory_.parent_path() / file.principals[node.value].name)) return;
   }
   why_no_founder_ = rule.founding_forbidden_because;
   if (!why_no_founder_.empty()) return;
@@ -73,13 +75,14 @@ ClusterJoin::ClusterJoin(JoinEnvironment& environment, const Deployment& file, P
 Result<std::string> ClusterJoin::attempt() {
   if (Status entered = recover::enter_latest_generation(local_directories_, environment_); !entered)
     return entered.error();
+  if (Result<std::string> reason = replace_lost_revision(); !reason || !reason->empty())
+    return reason;
   if (peers_.empty()) return std::string{};
   const Result<revision::Revision> found = latest_revision({directory_});
   if (!found) return found.error();
   const revision::Revision& stored = *found;
   const std::optional<PrincipalId> number = stored.node(name_);
-  const bool has_data =
-      (directory_ / "cluster.toml").is_file() && (!stored.is_first() || !is_unused(directory_));
+  const bool has_data = is_claimed(directory_) && (!stored.is_first() || !is_unused(directory_));
   const bool must_wait = has_met_cluster_ || (!stored.is_first() && !number);
   const Hints hints = ask(has_data && !must_wait ? 300ms : 2s);
   // A node records the ids just after it has joined, so until then it knows its cluster no better
@@ -114,10 +117,61 @@ Result<std::string> ClusterJoin::attempt() {
                 "the current file and keys to this host, and restart the node");
   }
   if (!hint || !listed || hint->revision == 0) {
-    return wait(CoverageMark::JoinWaitsForApply,
-                "the cluster does not list this node; waiting for `parley apply` to add it");
+    return wait(CoverageMark::JoinWaitsForApply, not_listed_reason);
   }
   return take_revision(*hint, *listed, stored);
+}
+
+/// Returns why the node must wait; empty once it has an intact file, or has never had one.
+Result<std::string> ClusterJoin::replace_lost_revision() {
+  lost_ = revision::find_lost_revision(directory_);
+  if (!lost_) return std::string{};
+  const revision::Revision none = *revision::revision_zero();
+  const auto store = [this](const revision::Revision& taken) -> Result<std::string> {
+    if (Status stored = store_in_place_of_lost(taken); !stored) return stored.error();
+    return std::string{};
+  };
+  if (lost_->seen && !lost_->has_existed) return store(none);
+  std::size_t without_revision = 0;
+  for (const FilePath& other : local_directories_) {
+    const Result<revision::Revision> theirs = latest_revision({other});
+    if (other == directory_ || !theirs) continue;
+    if (theirs->is_first()) {
+      ++without_revision;
+    } else if (theirs->node(name_) && lost_->is_replaced_by(*theirs) &&
+               !is_other_clusters(*theirs, none)) {
+      return store(*theirs);
+    }
+  }
+  const Hints hints = peers_.empty() ? Hints{} : ask(2s);
+  for (const auto& each : hints) without_revision += each.second.revision == 0 ? 1U : 0U;
+  // The file may have held only a vote, but any silent node may know of a revision.
+  if (!lost_->has_existed && without_revision > 0 &&
+      without_revision == peers_.size() + local_directories_.size() - 1)
+    return store(none);
+  if (peers_.empty()) return revision::lost_revision_error(directory_);
+  const std::optional<ClusterHint> hint = latest_of(hints, true);
+  const std::optional<PrincipalId> listed = hint ? number_in(*hint) : std::nullopt;
+  if (!hint || hint->revision == 0) {
+    return wait(CoverageMark::JoinWaitsForPeers,
+                "this node has lost both copies of its file `revision`, and waits for a peer that "
+                "has the cluster's revision. If its peers have been replaced, copy the current "
+                "file and keys to this host, and restart the node");
+  }
+  if (!listed) return wait(CoverageMark::JoinWaitsForApply, not_listed_reason);
+  return take_revision(*hint, *listed, none);
+}
+
+Status ClusterJoin::store_in_place_of_lost(const revision::Revision& taken) {
+  if (Status stored = revision::replace_lost_revision(directory_, taken); !stored) return stored;
+  lost_.reset();
+  environment_.mark(CoverageMark::LostRevisionReplaced);
+  environment_.log(LogLevel::Warning,
+                   directory_.string() +
+                       ": both copies of the file `revision` were damaged or missing, and the node "
+                       "has written them again. It votes on a change only after its peers have "
+                       "shown that no forgotten vote counts");
+  return {};
 }
 
 /// The hints that a trusted peer gives, or enough others.
@@ -202,7 +256,7 @@ Status ClusterJoin::prepare_first_boot(const Hints& hints) const {
                    "fetched the deployment file of its peers, whose nodes or instances differ from "
                    "those of its own");
   if (Status made = directory_.make_directory(); !made) return made;
-  return fetched_document(directory_).replace(view_of(*document));
+  return fetched_document(directory_).write(view_of(*document));
 }
 
 /// Whether the peer has data and lists this node, and a reload would not give it the node's file.
@@ -229,7 +283,14 @@ Result<std::string> ClusterJoin::take_revision(const ClusterHint& hint, Principa
   }
   const revision::Revision& later = **fetched;
   PARLEY_ASSERT(later.node(name_).has_value());
+  if (lost_ && (!lost_->is_replaced_by(later) ||
+                (!recover::supersedes(later, directory_) && is_other_clusters(later, stored)))) {
+    return wait(CoverageMark::JoinWaitsForRevision,
+                "this node has lost both copies of its file `revision`, and its peers have only an "
+                "older revision, or one of another cluster. Start the other nodes");
+  }
   if (recover::supersedes(later, directory_)) {
+    lost_.reset();
     Status entered = recover::order_generation(directory_, later);
     if (entered) entered = recover::enter_latest_generation(local_directories_, environment_);
     return entered ? Result<std::string>{std::string{}} : entered.error();
@@ -251,7 +312,9 @@ Result<std::string> ClusterJoin::take_revision(const ClusterHint& hint, Principa
   } else if (stored.is_first() && is_unused(directory_)) {
     status = set_unused_aside();
   }
-  if (status) status = revision::write_revision_file(directory_, {encode_revision(later)});
+  if (!status) return status.error();
+  status = lost_ ? store_in_place_of_lost(later)
+                 : revision::write_revision_file(directory_, {encode_revision(later)});
   if (!status) return status.error();
   environment_.mark(CoverageMark::RevisionFetched);
   environment_.log(LogLevel::Info,

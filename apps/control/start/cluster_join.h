@@ -2,12 +2,14 @@
 //
 // Before a node boots, it asks its peers whether the cluster has a revision that it lacks. A new
 // node, or one that has lost its disk, cannot derive the numbers of nodes and instances from an
-// edited file, and must not found a second cluster from it.
+// edited file, and must not found a second cluster from it. Nor may a node that has lost only its
+// file `revision` start without it.
 #pragma once
 
 #include "apps/control/control_log.h"
 #include "apps/control/file_path.h"
 #include "apps/control/revision/registry.h"
+#include "apps/control/revision/revision_file.h"
 #include "apps/control/start/greeter.h"
 
 namespace parley {
@@ -42,6 +44,8 @@ class ClusterJoin {
  private:
   using Hints = std::map<PrincipalId, ClusterHint>;
 
+  Result<std::string> replace_lost_revision();
+  Status store_in_place_of_lost(const revision::Revision& taken);
   Hints ask(Duration patience) const;
   std::optional<ClusterHint> latest_of(const Hints& hints, bool is_member) const;
   std::string conflict_among(const Hints& hints) const;
@@ -69,6 +73,7 @@ class ClusterJoin {
   PrincipalSet earlier_;        ///< If they are the reason: the peers that had their keys before.
   PrincipalSet peers_;
   std::vector<FilePath> local_directories_;
+  std::optional<revision::LostRevision> lost_;  ///< While the node has no intact copy.
   bool has_met_cluster_ = false;
   std::string reason_;
 };

@@ -9,8 +9,7 @@
 
 #include "apps/assembly/numbering.h"
 #include "apps/control/code/frozen_marker.h"
-#include "apps/control/code/kept_plugins.h"
-#include "apps/control/recover/generation.h"
+#include "apps/control/records/record.h"
 #include "core/kernel/program_lineage.h"
 #include "core/text/text.h"
 #include "oracle/hierarchy/hierarchy_route.h"
@@ -18,8 +17,9 @@
 namespace parley {
 namespace {
 
-constexpr const char* file_name = "cluster.toml";
-constexpr const char* spare_file_name = "cluster.toml.spare";
+records::Record cluster_file(const FilePath& directory) {
+  return {directory, records::Kind::Cluster};
+}
 
 std::string in_quotes(const std::string& text) {
   return '"' + text + '"';
@@ -193,9 +193,7 @@ const std::string* predecessor_of(const std::string& name, const ClusterRecord::
 /// Whether a store's directory in it has something in it.
 bool holds_data(const FilePath& directory) {
   return std::ranges::any_of(directory.readable_entries(), [](const FilePath& entry) {
-    if (entry.filename() == KeptPlugins::folder ||
-        entry.filename().starts_with(recover::earlier_generation_prefix))
-      return false;
+    if (records::outlives_recovery(records::entry_name(entry))) return false;
     const auto inner = entry.entries();
     return !inner || !inner->empty();
   });
@@ -222,7 +220,7 @@ Status check_owner(const FilePath& directory, const ClusterRecord& wanted,
         "\n"
         "If the data does belong to this cluster and all keys were replaced since the last start, "
         "remove the line 'fingerprints' from " +
-        (directory / file_name).string();
+        cluster_file(directory).path().string();
     return error;
   }
   if (continues(wanted.principals, found.principals)) return {};
@@ -262,9 +260,39 @@ Status check_signatures(const FilePath& directory, const ClusterRecord& wanted,
           *wanted.signatures.begin() + "\", \"" + *dropped + "\"]"};
 }
 
-std::optional<std::string> read_record_file(const FilePath& path) {
-  Result<std::string> text = path.read();
-  return text ? std::optional{std::move(*text)} : std::nullopt;
+struct ClusterTexts {
+  std::optional<std::string> text;
+  std::optional<std::string> spare;
+};
+
+ClusterTexts read_cluster_texts(const FilePath& directory) {
+  const auto content_of = [](const FilePath& copy) {
+    Result<std::string> text = copy.read();
+    return text ? std::optional{std::move(*text)} : std::nullopt;
+  };
+  const std::vector<FilePath> copies = cluster_file(directory).copies();
+  return {content_of(copies.front()), content_of(copies.back())};
+}
+
+/// A name that a new object has taken is cleaned only when the directory first learns of that. The
+/// record of an instance's code stays as long as its log.
+void drop_records_of_deleted(const FilePath& directory, const ClusterRecord& current) {
+  if (current.deleted.empty()) return;
+  const ClusterRecord before = read_cluster_record(directory).value_or(ClusterRecord{});
+  std::set<std::string> keys;
+  for (const InstanceId id : current.deleted) keys.insert(std::to_string(id.value));
+  for (const auto& [name, log] : current.objects) {
+    keys.erase(std::to_string(log.instance));
+    const std::string base{base_name(name)};
+    const auto earlier = before.objects.find(base);
+    const bool is_news =
+        earlier != before.objects.end() && earlier->second.instance == log.instance;
+    if (base != name && (is_news || !current.objects.contains(base))) keys.insert(base);
+  }
+  for (const records::Record& record : records::records_in(directory)) {
+    const std::string_view owner = record.row().key_name();
+    if ((owner == "OBJECT" || owner == "INSTANCE") && keys.contains(record.key())) record.discard();
+  }
 }
 
 /// A new instance may take the name of a deleted one whose data has yet to be erased. A log that
@@ -284,7 +312,7 @@ void free_deleted_names(ClusterRecord& record, const std::vector<InstanceId>& de
 Result<ClusterRecord> merged_record(const FilePath& directory, const ClusterRecord& wanted,
                                     const std::string& text) {
   auto found = decode_cluster_record(text);
-  if (!found) return unfit(directory, std::string{file_name} + " is damaged");
+  if (!found) return unfit(directory, "cluster.toml is damaged");
   if (Status ours = check_owner(directory, wanted, *found); !ours) return ours.error();
   ClusterRecord kept = wanted;
   kept.stores = found->stores;
@@ -332,8 +360,8 @@ Result<ClusterRecord> accepted_record(const FilePath& directory, const ClusterRe
                                       const std::optional<std::string>& text) {
   if (text) return merged_record(directory, wanted, *text);
   if (!holds_data(directory)) return wanted;
-  return unfit(directory, std::string{"the directory holds data, but no "} + file_name +
-                              " that identifies its owner");
+  return unfit(directory,
+               "the directory holds data, but no cluster.toml that identifies its owner");
 }
 
 }  // namespace
@@ -456,30 +484,35 @@ std::optional<ClusterRecord> decode_cluster_record(std::string_view text) {
 }
 
 Status write_cluster_record(const FilePath& directory, const ClusterRecord& record) {
-  const std::string text = encode_cluster_record(record);
-  if (Status written = (directory / spare_file_name).replace(view_of(text)); !written)
-    return written;
-  return (directory / file_name).replace(view_of(text));
+  return cluster_file(directory).write(view_of(encode_cluster_record(record)));
+}
+
+std::optional<ClusterRecord> read_cluster_record(const FilePath& directory) {
+  const records::Read<std::string> found = cluster_file(directory).read();
+  const std::string* const text = std::get_if<std::string>(&found);
+  return text == nullptr ? std::nullopt : decode_cluster_record(*text);
 }
 
 std::optional<ClusterRecord> read_intact_record(const FilePath& directory) {
-  const std::optional<std::string> text = read_record_file(directory / file_name);
-  if (!text || text != read_record_file(directory / spare_file_name)) return std::nullopt;
-  return decode_cluster_record(*text);
+  const auto [text, spare] = read_cluster_texts(directory);
+  const std::optional<ClusterRecord> first = decode_cluster_record(text.value_or(""));
+  const std::optional<ClusterRecord> second = decode_cluster_record(spare.value_or(""));
+  if (first && second && first != second) return std::nullopt;
+  return first ? first : second;
 }
 
 std::vector<ClusterRecord> local_records(const FilePath& data_dir, const Deployment& deployment) {
-  std::vector<ClusterRecord> records;
+  std::vector<ClusterRecord> found;
   for (const PrincipalEntry& node : deployment.principals) {
-    for (const char* name : {file_name, spare_file_name}) {
-      const auto text = read_record_file(data_dir / node.name / name);
-      std::optional<ClusterRecord> record = text ? decode_cluster_record(*text) : std::nullopt;
+    const auto [text, spare] = read_cluster_texts(data_dir / node.name);
+    for (const std::optional<std::string>& copy : {text, spare}) {
+      std::optional<ClusterRecord> record = decode_cluster_record(copy.value_or(""));
       if (!record || record->deployment != deployment.name) continue;
-      records.push_back(*std::move(record));
+      found.push_back(*std::move(record));
       break;
     }
   }
-  return records;
+  return found;
 }
 
 Numbering recorded_numbering(const FilePath& data_dir, const Deployment& deployment) {
@@ -499,27 +532,30 @@ Numbering recorded_numbering(const FilePath& data_dir, const Deployment& deploym
 }
 
 Status check_directory(const FilePath& directory, const ClusterRecord& wanted) {
-  const Result<ClusterRecord> kept =
-      accepted_record(directory, wanted, read_record_file(directory / file_name));
-  const std::optional<std::string> spare = read_record_file(directory / spare_file_name);
+  const auto [text, spare] = read_cluster_texts(directory);
+  const Result<ClusterRecord> kept = accepted_record(directory, wanted, text ? text : spare);
   if (kept || (spare && merged_record(directory, wanted, *spare))) return {};
   return kept.error();
 }
 
 Result<ClusterRecord> claim_directory(const FilePath& directory, const ClusterRecord& wanted,
                                       const Warn& warn) {
-  const std::optional<std::string> text = read_record_file(directory / file_name);
-  const std::optional<std::string> spare = read_record_file(directory / spare_file_name);
-  Result<ClusterRecord> kept = accepted_record(directory, wanted, text);
-  if (!kept && spare && spare != text) {
-    if (Result<ClusterRecord> restored = merged_record(directory, wanted, *spare)) {
-      warn((directory / file_name).string() +
-           " was damaged or missing, and has been restored from its spare copy");
-      kept = std::move(restored);
-    }
+  const auto [text, spare] = read_cluster_texts(directory);
+  Result<ClusterRecord> kept = accepted_record(directory, wanted, text ? text : spare);
+  bool uses_spare = !text;
+  if (!kept && text && spare && spare != text) {
+    Result<ClusterRecord> restored = merged_record(directory, wanted, *spare);
+    uses_spare = restored.ok();
+    if (restored) kept = std::move(restored);
   }
-  if (!kept || (text == spare && text == encode_cluster_record(*kept))) return kept;
+  if (!kept) return kept;
+  drop_records_of_deleted(directory, *kept);
+  if (text == spare && text == encode_cluster_record(*kept)) return kept;
   if (Status written = write_cluster_record(directory, *kept); !written) return written.error();
+  if (text != spare) {
+    warn(cluster_file(directory).copies().at(uses_spare ? 0 : 1).string() +
+         " was damaged, missing or out of date; the node has written the record again");
+  }
   return kept;
 }
 

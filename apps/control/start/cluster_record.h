@@ -70,15 +70,20 @@ std::optional<ClusterRecord> decode_cluster_record(std::string_view text);
 
 /// Effect: compares with the directory's record and writes it anew when something
 /// was added. Objects that are no longer deployed stay recorded. Returns the record.
-/// A spare copy of the file takes its place if only the copy fits.
+/// A spare copy of the file takes its place if only the copy fits. It also removes the records of
+/// deleted objects, whose names a new object may take.
 Result<ClusterRecord> claim_directory(const FilePath& directory, const ClusterRecord& wanted,
                                       const Warn& warn);
 
 /// Returns the error that claim_directory would, and writes nothing.
 Status check_directory(const FilePath& directory, const ClusterRecord& wanted);
 
-/// The directory's record, if its two copies are equal and well formed.
+/// The directory's record, unless no copy is well formed, or two such copies differ. The file has
+/// no checksum, so only claim_directory can choose between those.
 std::optional<ClusterRecord> read_intact_record(const FilePath& directory);
+
+/// The first copy that is well formed.
+std::optional<ClusterRecord> read_cluster_record(const FilePath& directory);
 
 /// The records of the deployment's nodes that have a directory on this machine.
 std::vector<ClusterRecord> local_records(const FilePath& data_dir, const Deployment& deployment);

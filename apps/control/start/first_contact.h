@@ -16,6 +16,8 @@ enum class Contact : std::uint8_t {
   Made,
 };
 
+/// Whether a node has started in the directory, which then has a copy of `cluster.toml`.
+bool is_claimed(const FilePath& directory);
 Contact read_contact(const FilePath& directory);
 /// Whether the directory has neither met a peer nor belonged to a history.
 bool is_unused(const FilePath& directory);

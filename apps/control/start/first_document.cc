@@ -18,7 +18,7 @@ Bytes first_document_question() {
 std::optional<Bytes> answer_first_document(ByteView message, const FilePath& directory) {
   if (text_of(message) != document_question || revision::read_history_ids(directory).empty())
     return std::nullopt;
-  const Result<std::string> kept = kept_document(directory).read();
+  const std::optional<std::string> kept = kept_document(directory).find();
   if (!kept) return std::nullopt;
   return to_bytes(view_of(std::string{document_answer} + *kept));
 }
@@ -29,8 +29,7 @@ std::optional<std::string> first_document_in(ByteView message) {
 }
 
 std::optional<std::string> read_fetched_document(const FilePath& directory) {
-  Result<std::string> content = fetched_document(directory).read();
-  return content ? std::optional{std::move(*content)} : std::nullopt;
+  return fetched_document(directory).find();
 }
 
 }  // namespace parley

@@ -5,7 +5,7 @@
 // The question and the answer travel in the registry's frames, and release 0.3.0 ignores them.
 #pragma once
 
-#include "apps/control/file_path.h"
+#include "apps/control/records/record.h"
 
 namespace parley {
 
@@ -20,12 +20,12 @@ std::optional<Bytes> answer_first_document(ByteView message, const FilePath& dir
 std::optional<std::string> first_document_in(ByteView message);
 
 /// What the node last ran before its first revision.
-inline FilePath kept_document(const FilePath& directory) {
-  return directory / "revision.0";
+inline records::Record kept_document(const FilePath& directory) {
+  return {directory, records::Kind::KeptDocument};
 }
 /// The node starts from this file instead of its own until it has joined a history.
-inline FilePath fetched_document(const FilePath& directory) {
-  return directory / "revision.0.fetched";
+inline records::Record fetched_document(const FilePath& directory) {
+  return {directory, records::Kind::FetchedDocument};
 }
 std::optional<std::string> read_fetched_document(const FilePath& directory);
 

@@ -22,28 +22,6 @@ constexpr std::string_view kept_log_notice =
     "A revision of another cluster has deleted this log. The node keeps it for `parley objects "
     "salvage` while this file exists.\n";
 
-/// The file alone would start an empty instance in place of one that `parley apply` has created.
-Status check_needs_no_revision(const std::vector<FilePath>& directories) {
-  const auto was_applied = [](const auto& object) {
-    return object.first.find('.') != std::string::npos;
-  };
-  for (const FilePath& directory : directories) {
-    const std::optional<ClusterRecord> record = read_intact_record(directory);
-    if (!record || std::ranges::none_of(record->objects, was_applied)) continue;
-    return Error{
-        ErrorCode::Io,
-        (directory / "revision").string() +
-            " is missing. Keep the directory, and start the node while a peer runs, or copy "
-            "that file from a current node of the same cluster"};
-  }
-  return {};
-}
-
-Status keep_document(const FilePath& directory, const std::string& content) {
-  const Result<std::string> kept = kept_document(directory).read();
-  return kept && *kept == content ? Status{} : kept_document(directory).replace(view_of(content));
-}
-
 }  // namespace
 
 Result<revision::Revision> latest_revision(const std::vector<FilePath>& directories) {
@@ -85,8 +63,10 @@ Result<StoredStart> open_for_start(
       stored.earlier_settings.push_back(summarize(past.content).settings);
   }
   if (!latest->is_first()) return stored;
-  if (Status plain = check_needs_no_revision(directories); !plain) return plain.error();
-  if (const auto kept = kept_document(directories.front()).read()) stored.kept = summarize(*kept);
+  for (const FilePath& directory : directories) {
+    if (revision::find_lost_revision(directory)) return revision::lost_revision_error(directory);
+  }
+  if (const auto kept = kept_document(directories.front()).find()) stored.kept = summarize(*kept);
   if (const auto fetched = read_fetched_document(directories.front()))
     stored.fetched = summarize(*fetched);
   return stored;
@@ -117,6 +97,10 @@ Status catch_up_directory(const FilePath& directory, const revision::Revision& l
     const Status ordered = recover::order_generation(directory, latest);
     return ordered ? recover::enter_latest_generation({directory}, log) : ordered;
   }
+  if (const auto lost = revision::find_lost_revision(directory)) {
+    return lost->is_replaced_by(latest) ? revision::replace_lost_revision(directory, latest)
+                                        : revision::lost_revision_error(directory);
+  }
   const Result<revision::Revision> known = latest_revision({directory});
   if (known && known->version >= latest.version) return {};
   return revision::write_revision_file(directory, {encode_revision(latest)});
@@ -127,7 +111,8 @@ Status record_running(const FilePath& directory, const revision::Revision& runni
                       const std::optional<revision::PastRevision>& first) {
   PARLEY_ASSERT(settings.has_followed(running));
   if (Status written = revision::write_node_settings(directory, settings); !written) return written;
-  if (running.is_first()) return keep_document(directory, running.documents.back().content);
+  if (running.is_first())
+    return kept_document(directory).update(view_of(running.documents.back().content));
   const Status added = first ? add_to_history(directory, *first) : Status{};
   return added ? add_to_history(directory, past_revision_of(running, builds)) : added;
 }
@@ -216,16 +201,6 @@ Status begin_approved_rebuilds(const FilePath& directory, const Deployment& depl
   return {};
 }
 
-void forget_deleted_objects(const FilePath& directory, const ClusterRecord& record) {
-  for (const auto& [name, object] : record.objects) {
-    const std::string deleted{base_name(name)};
-    if (deleted == name) continue;
-    frozen_marker(directory, deleted).discard();
-    DivergenceRecord{directory, deleted}.path().discard();
-    (directory / (deleted + ".faults")).discard();
-  }
-}
-
 Status erase_deleted_logs(const FilePath& directory, ClusterRecord& record,
                           const std::function<Status(const ClusterRecord::Written&)>& erase) {
   const auto is_deleted = [&](const auto& each) {
@@ -239,12 +214,12 @@ Status erase_deleted_logs(const FilePath& directory, ClusterRecord& record,
   for (const auto& each : before) {
     const auto& [name, log] = each;
     // The node's recorded ids will follow the revision, so only this file preserves the doubt.
-    const FilePath marker = directory / (name + ".kept");
-    if (!is_deleted(each) || !marker.is_missing()) continue;
+    const records::Record marker{directory, records::Kind::KeptLog, name};
+    if (!is_deleted(each) || !marker.path().is_missing()) continue;
     const revision::Erasure verdict = judge_erasure(InstanceId{log.instance}, *stored, own);
     if (verdict == revision::Erasure::Keep) continue;
     const bool erases = verdict == revision::Erasure::Erase;
-    if (Status done = erases ? erase(log) : marker.replace(view_of(kept_log_notice)); !done)
+    if (Status done = erases ? erase(log) : marker.write(view_of(kept_log_notice)); !done)
       return done;
     if (erases) record.objects.erase(name);
   }

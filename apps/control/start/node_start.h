@@ -63,8 +63,6 @@ bool repairs_gaps_in(const Tables& tables, PrincipalId self, const std::string& 
 Status begin_approved_rebuilds(const FilePath& directory, const Deployment& deployment,
                                const std::function<Status(const ObjectEntry&)>& give_up);
 
-/// Removes the markers of deleted objects, whose names a new object may take.
-void forget_deleted_objects(const FilePath& directory, const ClusterRecord& record);
 /// Calls `erase` for each deleted log that judge_erasure releases, and then drops it from the
 /// record. The others stay recorded as NAME#NUMBER, by which `parley objects salvage` finds them.
 Status erase_deleted_logs(const FilePath& directory, ClusterRecord& record,

@@ -40,7 +40,7 @@ std::string RejoinWatch::reason_to_restart() const {
   const Greeter& greeter = environment_.greeter();
   const FilePath directory = environment_.directory();
   const bool can_fetch = greeter.has_met_revision() ||
-                         (greeter.has_met_other_file() && fetched_document(directory).is_missing());
+                         (greeter.has_met_other_file() && !fetched_document(directory).exists());
   if (can_fetch && environment_.tables().deployment.revision == 0 && is_unused(directory) &&
       is_unready_()) {
     return "this node started empty from its file, which its peers refuse. It needs a restart to "

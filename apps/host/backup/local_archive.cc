@@ -3,6 +3,7 @@
 
 #include <mutex>
 
+#include "apps/control/start/first_document.h"
 #include "apps/control/start/node_start.h"
 #include "apps/host/os/tar_archive.h"
 #include "apps/host/revision/document.h"
@@ -89,7 +90,7 @@ class LocalArchive final : public DeploymentArchive {
     if (!stored) return std::nullopt;
     ArchivedFiles files;
     if (stored->is_first()) {
-      const Result<std::string> kept = (directory_ / "revision.0").read();
+      const std::optional<std::string> kept = kept_document(directory_).find();
       return kept && add_document(files, {}, *kept) ? std::optional{files} : std::nullopt;
     }
     const std::vector<revision::Document>& documents = stored->documents;

@@ -9,6 +9,7 @@
 #include <array>
 #include <fstream>
 
+#include "apps/control/records/record_table.h"
 #include "apps/host/storage/local_files.h"
 #include "core/base/digest.h"
 
@@ -40,7 +41,7 @@ std::uint64_t build_of(const Tables& tables, const ObjectEntry& object) {
 
 FaultRecord::FaultRecord(const std::filesystem::path& directory, const Tables& tables,
                          const ObjectEntry& object)
-    : path_(directory / (object.storage_name() + ".faults")),
+    : path_(directory / records::row_of(records::Kind::Faults).name_for(object.storage_name())),
       code_(code_of(tables, object)),
       build_(build_of(tables, object)) {}
 

@@ -85,4 +85,11 @@ void StoreScrubber::finish_repair(std::size_t store, Done<Result<std::string>> d
   });
 }
 
+void StoreScrubber::run(std::function<void()> work, std::function<void()> done) {
+  enqueue([=, this] {
+    work();
+    loop_.post(done);
+  });
+}
+
 }  // namespace parley

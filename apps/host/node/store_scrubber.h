@@ -26,6 +26,7 @@ class StoreScrubber final : public StoreInspector {
   void abandon_scrub() override;
   void begin_repair(std::size_t store, Done<Result<std::vector<InstanceId>>> done) override;
   void finish_repair(std::size_t store, Done<Result<std::string>> done) override;
+  void run(std::function<void()> work, std::function<void()> done) override;
 
  private:
   void enqueue(Task task);

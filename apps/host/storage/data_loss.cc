@@ -1,39 +1,40 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/storage/data_loss.h"
 
-#include <fstream>
-
+#include "apps/control/records/record.h"
 #include "apps/host/os/replace_file.h"
+#include "apps/host/storage/local_files.h"
 
 namespace parley {
 namespace {
 
-constexpr const char* loss_marker_name = "recovery";
-constexpr std::string_view last_append_marker = "last_append";
+records::Record loss_marker(const std::filesystem::path& directory) {
+  return {local_file(directory), records::Kind::Loss};
+}
 
 }  // namespace
 
 DataLoss read_loss_marker(const std::filesystem::path& directory) {
-  std::ifstream file{directory / loss_marker_name};
-  if (!file) return DataLoss::None;
-  std::string word;
-  file >> word;
-  return word == last_append_marker ? DataLoss::LastAppend : DataLoss::Unbounded;
+  const records::Read<std::string> found = loss_marker(directory).read();
+  if (std::holds_alternative<records::Missing>(found)) return DataLoss::None;
+  const std::string* const word = std::get_if<std::string>(&found);
+  return word != nullptr && *word == records::loss_of_last_append ? DataLoss::LastAppend
+                                                                  : DataLoss::Unbounded;
 }
 
 Status write_loss_marker(const std::filesystem::path& directory, DataLoss loss) {
-  const std::string word{loss == DataLoss::LastAppend ? last_append_marker : "unbounded"};
-  return replace_file(directory / loss_marker_name, view_of(word + '\n'));
+  return loss_marker(directory).write(view_of(
+      loss == DataLoss::LastAppend ? records::loss_of_last_append : records::loss_unbounded));
 }
 
 void remove_loss_marker(const std::filesystem::path& directory) {
   // A marker that stays costs one needless recovery.
-  std::error_code ignored;
-  std::filesystem::remove(directory / loss_marker_name, ignored);
+  loss_marker(directory).discard();
 }
 
 Result<std::filesystem::path> set_store_aside(const std::filesystem::path& store) {
-  const std::filesystem::path folder = store.parent_path() / "damaged";
+  const std::filesystem::path folder =
+      store.parent_path() / records::row_of(records::Kind::SetAside).name_for({});
   if (Status made = make_directory_durably(folder); !made) return made.error();
   std::error_code error;
   std::filesystem::path target;

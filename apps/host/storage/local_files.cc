@@ -8,6 +8,8 @@
 #include <cerrno>
 #include <cstring>
 #include <fstream>
+#include <map>
+#include <mutex>
 
 #include "apps/host/keys/sha256_stream.h"
 #include "apps/host/os/durable_file.h"
@@ -150,6 +152,25 @@ class LocalFiles final : public FileSystem {
   std::unique_ptr<FileChecksum> make_checksum() override {
     return std::make_unique<Sha256Checksum>();
   }
+
+  void with_known_content(const std::string& path, const KnownContentUser& work) override {
+    std::error_code ignored;
+    const std::string name = std::filesystem::absolute(path, ignored).lexically_normal();
+    std::unique_lock all{mutex_};
+    Known& known = known_[name.empty() ? path : name];
+    all.unlock();  // One node's hung disk must not hold up the others.
+    const std::lock_guard turn{known.mutex};
+    work(known.content);
+  }
+
+ private:
+  struct Known {
+    std::mutex mutex;
+    std::optional<std::string> content;
+  };
+
+  std::mutex mutex_;
+  std::map<std::string, Known> known_;
 };
 
 }  // namespace

@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "apps/control/records/record.h"
 #include "apps/host/storage/disk_reserve.h"
 #include "apps/host/storage/local_files.h"
 #include "core/base/digest.h"
@@ -15,7 +16,8 @@
 namespace parley {
 namespace {
 
-constexpr std::size_t receipt_slot_size = 4096;
+using records::receipt_slot_size;
+
 constexpr std::uint64_t own_records_max = 256;
 
 Bytes receipt_slot(ByteView number, std::uint64_t length) {
@@ -35,7 +37,8 @@ Error receipt_error(const std::filesystem::path& file) {
 }  // namespace
 
 std::filesystem::path StoreReceipt::file_of(const std::filesystem::path& place) {
-  return place.string() + ".receipt";
+  return place.parent_path() /
+         records::row_of(records::Kind::Receipt).name_for(place.filename().string());
 }
 
 bool StoreReceipt::shows_loss(const std::filesystem::path& place, const Recovered& own_log) {

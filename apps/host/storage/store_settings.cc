@@ -1,43 +1,33 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/storage/store_settings.h"
 
-#include <fstream>
-#include <sstream>
-
 #include "apps/checkers/trace/config_codec.h"
+#include "apps/control/records/record.h"
 #include "apps/host/deployment/default_config.h"
-#include "apps/host/os/replace_file.h"
-#include "core/base/digest.h"
+#include "apps/host/storage/local_files.h"
 
 namespace parley {
 namespace {
 
-std::string settings_file_content(const std::filesystem::path& directory,
-                                  const std::string& store) {
-  std::ostringstream content;
-  content << std::ifstream{directory / (store + ".settings"), std::ios::binary}.rdbuf();
-  return content.str();
+records::Record store_settings_file(const std::filesystem::path& directory,
+                                    const std::string& store) {
+  return {local_file(directory), records::Kind::StoreSettings, store};
 }
 
 }  // namespace
 
 Status write_store_settings(const std::filesystem::path& directory, const PluginUse& store) {
   const SharedBytes body = written([&](Writer& out) { write_config(out, store.config); });
-  const SharedBytes file = written([&](Writer& out) {
-    out.u64(fingerprint(body));
-    out.raw(body);
-  });
-  if (settings_file_content(directory, store.name) == text_of(file)) return {};
-  return replace_file(directory / (store.name + ".settings"), file);
+  return store_settings_file(directory, store.name).update(records::sealed(body));
 }
 
 Result<PluginUse> read_store_settings(const std::filesystem::path& directory,
                                       const std::string& store, const Catalogue& catalogue) {
-  const std::string content = settings_file_content(directory, store);
-  Reader in{view_of(content)};
-  const std::uint64_t checksum = in.u64();
-  const bool is_intact = in.ok() && checksum == fingerprint(Reader{in}.rest());
-  const Config given = is_intact ? read_config(in, limits::principals_count_max) : Config{};
+  Config given;
+  if (const std::optional<std::string> content = store_settings_file(directory, store).find()) {
+    Reader in{records::sealed_body(view_of(*content))};
+    given = read_config(in, limits::principals_count_max);
+  }
   if (const Plugin* const plugin = catalogue.find(PARLEY_KIND_STORE, store)) {
     if (const auto config = config_of_defaults(*plugin->descriptor, given))
       return PluginUse{store, *config};

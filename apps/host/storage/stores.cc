@@ -11,6 +11,7 @@
 #include <cstring>
 
 #include "apps/assembly/numbering.h"
+#include "apps/control/records/record_repair.h"
 #include "apps/control/repair/recovery_steps.h"
 #include "apps/control/start/node_start.h"
 #include "apps/host/keys/proof_keys.h"
@@ -82,6 +83,8 @@ Result<std::unique_ptr<Stores>> Stores::open(const Tables& tables, PrincipalId s
   if (std::error_code none; std::filesystem::exists(directory / "reserve", none))
     stores->reserve_ = std::make_shared<DiskReserve>(directory);
   if (Status claimed = stores->claim(); !claimed) return claimed.error();
+  for (const std::string& warning : records::repair_at_start(local_file(directory)))
+    log_warning(stores->record_.node, warning);
   if (Status kept = check_proof_keys(tables.deployment, self); !kept) return kept.error();
   for (const auto& [name, number] : stores->record_.stores) {
     if (Status resumed = resume_replacement(directory / name); !resumed) return resumed.error();
@@ -117,7 +120,6 @@ Status Stores::claim() {
   Result<ClusterRecord> record = claim_directory(directory_, cluster_record(*tables_, self_));
   if (!record) return record.error();
   record_ = std::move(*record);
-  forget_deleted_objects(local_file(directory_), record_);
   return {};
 }
 
@@ -321,8 +323,8 @@ Status Stores::remove_unused_stores() {
     std::error_code ignored;
     std::filesystem::rename(directory_ / name, unused, ignored);
     std::filesystem::remove_all(unused, ignored);
-    std::filesystem::remove(directory_ / (name + ".settings"), ignored);
-    std::filesystem::remove(StoreReceipt::file_of(directory_ / name), ignored);
+    for (const records::Kind kind : {records::Kind::StoreSettings, records::Kind::Receipt})
+      records::Record{local_file(directory_), kind, name}.discard();
   }
   return {};
 }

@@ -142,7 +142,6 @@ Status Installation::claim(const Tables& tables, PrincipalId self, bool check_on
         cluster_.notify(&ClusterObserver::on_logged, node_, message);
       });
   if (!record) return record.error();
-  forget_deleted_objects(machine().directory(), *record);
   if (machine().trusts_versions) return write_code_record(machine().directory(), {});
   return {};
 }

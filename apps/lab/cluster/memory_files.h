@@ -30,10 +30,14 @@ class MemoryFiles final : public FileSystem {
     return std::nullopt;
   }
   std::unique_ptr<FileChecksum> make_checksum() override;
+  void with_known_content(const std::string& path, const KnownContentUser& work) override {
+    work(known_[path]);
+  }
 
  private:
   StoredFiles& files_;
   std::function<Duration()> now_;
+  std::map<std::string, std::optional<std::string>> known_;
   bool fails_writes_ = false;
 };
 

@@ -75,6 +75,13 @@ void ModelledStorage::finish_repair(std::size_t /*store*/, Done<Result<std::stri
   });
 }
 
+void ModelledStorage::run(std::function<void()> work, std::function<void()> done) {
+  cluster_.hosts().schedule_on(node_, 1ms, [work = std::move(work), done = std::move(done)] {
+    work();
+    done();
+  });
+}
+
 void ModelledStorage::add(const std::shared_ptr<Series>& series, std::optional<BackupChunk> chunk) {
   if (chunks_.empty()) soon([this] { drain(); });
   chunks_.emplace_back(series, std::move(chunk));

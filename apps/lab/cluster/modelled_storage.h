@@ -33,6 +33,7 @@ class ModelledStorage final : public ManagedDisk, public StoreInspector, public 
   void abandon_scrub() override { scrubbed_ = 0; }
   void begin_repair(std::size_t store, Done<Result<std::vector<InstanceId>>> done) override;
   void finish_repair(std::size_t store, Done<Result<std::string>> done) override;
+  void run(std::function<void()> work, std::function<void()> done) override;
 
   FilePath directory(const std::string& path) override {
     return cluster_.machine(node_).backups.at(path);

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lab/cluster/simulated_start.h"
 
+#include "apps/control/records/record_repair.h"
 #include "apps/control/revision/revision_control.h"
+#include "apps/control/start/first_contact.h"
 #include "apps/control/start/first_document.h"
 #include "apps/control/start/node_start.h"
 
@@ -43,15 +45,16 @@ Result<std::unique_ptr<Endpoint>> SimulatedStart::boot(const StartOption& option
   const Result<PrincipalId> self = own_number(tables.deployment);
   if (!self) return self.error();
   Status status = installation_.claim(tables, *self, false);
+  if (!status) return status.error();
+  for (const std::string& warning : records::repair_at_start(cluster_.machine(node_).directory()))
+    log(LogLevel::Warning, warning);
   const auto give_up = [&](const ObjectEntry&) {
     cluster_.notify(&ClusterObserver::on_rebuilding, node_);
     Disk& disk = cluster_.world().disk(node_);
     disk = disk.with_store_as_of(0, DataLoss::Unbounded);
     return Status{};
   };
-  if (status)
-    status =
-        begin_approved_rebuilds(cluster_.machine(node_).directory(), tables.deployment, give_up);
+  status = begin_approved_rebuilds(cluster_.machine(node_).directory(), tables.deployment, give_up);
   if (status) status = installation_.on_running(tables, option.revision, option.settings);
   if (!status) return status.error();
   const ClusterTables::Sources& sources = cluster_.tables().sources();
@@ -91,7 +94,7 @@ Result<std::string> SimulatedStart::join() {
 /// The store is not among the files, but goes wherever its directory is moved.
 void SimulatedStart::follow_directory() {
   if (Disk& disk = cluster_.world().disk(node_);
-      disk.synced() > 0 && (cluster_.machine(node_).directory() / "cluster.toml").is_missing())
+      disk.synced() > 0 && !is_claimed(cluster_.machine(node_).directory()))
     disk = disk.with_store_as_of(0, DataLoss::None);
 }
 

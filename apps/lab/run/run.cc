@@ -101,6 +101,7 @@ class Run final : private ClusterObserver {
     add(make_clients(run_));
     if (simulator_.sources().settings.size() > 1) add(make_rollout(run_, setting_.listener));
     if (cluster_.setting().world.keeps_disk_history) add(make_advice_follower(run_));
+    if (is_operated(simulator_, plan_) || run_.script != nullptr) add(make_record_faults(run_));
     if (!is_operated(simulator_, plan_)) return;
     faults_ = add(std::make_unique<operations::ClusterFaults>(run_));
     if (plan_.has_operator) add(std::make_unique<operations::SimulatedOperator>(run_, *faults_));

@@ -18,6 +18,9 @@ std::unique_ptr<Workload> make_rollout(RunContext& run, StepListener* listener);
 std::unique_ptr<Workload> make_changes(RunContext& run);
 /// Does what the nodes' messages advise, and restarts a node that has exited.
 std::unique_ptr<Workload> make_advice_follower(RunContext& run);
+/// With `bit_rot` or `lost_file`, damages the small records beside the stores, and checks their
+/// repair. It needs the advice follower, and a run that lasts for several seconds.
+std::unique_ptr<Workload> make_record_faults(RunContext& run);
 /// Checks that "healthy" is true, and that every condition clears in the end.
 std::unique_ptr<Workload> make_health_checks(RunContext& run);
 

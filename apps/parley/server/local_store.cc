@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "apps/control/start/first_contact.h"
 #include "apps/host/admin/admin_socket.h"
 #include "apps/host/deployment/address.h"
 #include "apps/host/deployment/text_file.h"
@@ -14,6 +15,7 @@
 #include "apps/host/os/socket.h"
 #include "apps/host/startup/local_nodes.h"
 #include "apps/host/startup/opened_deployment.h"
+#include "apps/host/storage/local_files.h"
 #include "apps/parley/server/starter_deployment.h"
 #include "apps/text/json_writer.h"
 #include "apps/text/suggestion.h"
@@ -247,9 +249,7 @@ Status check_local_and_stopped(const Deployment& deployment) {
 }  // namespace
 
 bool has_data_here(const Deployment& deployment, const std::string& node) {
-  std::error_code ignored;
-  return std::filesystem::exists(std::filesystem::path{deployment.data_dir} / node / "cluster.toml",
-                                 ignored);
+  return is_claimed(local_file(deployment.data_dir) / node);
 }
 
 bool runs_here(const Deployment& deployment, const std::string& node) {

@@ -69,7 +69,10 @@ class StoreSupervisor {
 
   /// By number, because the name of a removed node can be used again.
   Result<std::map<std::size_t, std::string>> current_nodes() const {
-    const auto stored = latest_revision(node_directories(deployment_, {}));
+    // A node that has lost its revision fetches it, or reports why it cannot.
+    std::vector<FilePath> directories = node_directories(deployment_, {});
+    std::erase_if(directories, [](const FilePath& each) { return !latest_revision({each}); });
+    const auto stored = latest_revision(directories);
     if (!stored) return stored.error();
     std::map<std::size_t, std::string> nodes;
     if (!stored->is_first()) {

@@ -5,9 +5,9 @@
 #include <sys/file.h>
 #include <unistd.h>
 
-#include <fstream>
-#include <iterator>
 #include <utility>
+
+#include "apps/control/start/first_contact.h"
 
 namespace parley {
 
@@ -36,7 +36,7 @@ Result<NodeDirectory> NodeDirectory::open(const std::filesystem::path& path) {
   NodeDirectory directory;
   directory.path_ = path.has_filename() ? path : path.parent_path();
   const auto is_node = [&](const fs::path& one) {
-    return fs::exists(one / "cluster.toml", failure) || fs::exists(one / "lock", failure);
+    return is_claimed(local_file(one)) || fs::exists(one / "lock", failure);
   };
   // A store that was set aside is NODE/damaged/STORE.N, which a running node does not use.
   const bool set_aside = full.parent_path().filename() == "damaged";
@@ -46,8 +46,7 @@ Result<NodeDirectory> NodeDirectory::open(const std::filesystem::path& path) {
     if (!directory.store_ && is_node(above)) directory.store_ = full.stem().string();
   }
   const fs::path node = directory.store_ ? above : full;
-  std::ifstream in{node / "cluster.toml"};
-  directory.record_ = decode_cluster_record(std::string{std::istreambuf_iterator<char>{in}, {}});
+  directory.record_ = read_cluster_record(local_file(node));
   if (directory.store_ && set_aside) return directory;
   directory.lock_ = ::open((node / "lock").c_str(), O_RDONLY | O_CLOEXEC);
   if (directory.lock_ >= 0 && ::flock(directory.lock_, LOCK_SH | LOCK_NB) != 0) {

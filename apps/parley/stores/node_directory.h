@@ -25,7 +25,7 @@ class NodeDirectory {
   const std::filesystem::path& path() const { return path_; }
   /// The store plugin whose directory `path` is; nullopt: it is not the directory of a store.
   const std::optional<std::string>& store() const { return store_; }
-  /// The content of the node's cluster.toml; nullopt: it is missing or damaged.
+  /// The content of the node's cluster.toml; nullopt: no copy is intact.
   const std::optional<ClusterRecord>& record() const { return record_; }
 
  private:

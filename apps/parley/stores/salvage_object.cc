@@ -8,6 +8,7 @@
 #include <cstring>
 
 #include "apps/control/code/code_record.h"
+#include "apps/control/start/first_contact.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/opened_deployment.h"
 #include "apps/parley/objects/state_file.h"
@@ -139,7 +140,7 @@ std::string node_directory_of(const fs::path& path) {
   std::error_code ignored;
   const fs::path full = fs::absolute(path, ignored);
   for (const char* above : {".", "..", "../.."}) {
-    if (fs::exists(full / above / "cluster.toml", ignored)) return full / above;
+    if (is_claimed(local_file(full / above))) return full / above;
   }
   return full;
 }

@@ -19,9 +19,7 @@ std::string object_name_of(const std::string& key, const ClusterRecord::Written&
 
 /// By instance, with their storage names. Only logs in durable stores are of use.
 FormerLogs former_logs(const Tables& tables, const std::filesystem::path& node) {
-  const Result<std::string> text = local_file(node / "cluster.toml").read();
-  const ClusterRecord record =
-      (text ? decode_cluster_record(*text) : std::nullopt).value_or(ClusterRecord{});
+  const ClusterRecord record = read_cluster_record(local_file(node)).value_or(ClusterRecord{});
   FormerLogs logs;
   for (const auto& [key, log] : record.objects) {
     const InstanceId id{log.instance};

@@ -6,6 +6,8 @@
 #include <map>
 #include <nlohmann/json.hpp>
 
+#include "apps/control/records/record_check.h"
+#include "apps/control/start/first_contact.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/storage/store_receipt.h"
 #include "apps/lab/conformance/default_config.h"
@@ -123,16 +125,17 @@ int verify_stores(const VerifyStoresRequest& request) {
     if (!report) return fail(report.error(), request.json);
     reports[path] = std::move(*report);
   }
+  const FilePath node = local_file(directory->path());
+  if (!directory->store() && (!reports.empty() || is_claimed(node))) {
+    for (const auto& [file, detail] : records::check_records(node))
+      reports[file.string()] = {StoreCondition::Damaged, detail};
+  }
   if (reports.empty()) {
     return fail(exit_code::configuration,
                 request.directory.string() +
                     ": expected the directory of a node, DATA_DIR/NODE, or of one of its stores, "
                     "found no durable store in it",
                 request.json);
-  }
-  if (!directory->store() && !directory->record()) {
-    reports[directory->path() / "cluster.toml"] = {StoreCondition::Damaged,
-                                                   "The file is missing or malformed."};
   }
   request.json ? print_reports_as_json(reports) : print_reports(reports);
   int code = exit_code::ok;

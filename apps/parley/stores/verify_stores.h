@@ -14,7 +14,7 @@ struct VerifyStoresRequest {
   bool json = false;
 };
 
-/// Prints a line for each store, and returns the exit code.
+/// Prints a line for each store and for each damaged record, and returns the exit code.
 int verify_stores(const VerifyStoresRequest& request);
 
 }  // namespace parley

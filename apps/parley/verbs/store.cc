@@ -10,7 +10,7 @@ void add_store(CLI::App& app, Action& action) {
   CLI::App* store = app.add_subcommand("store", "Check the files of a stopped node");
   store->footer("Example:\n  parley store verify var/kv/r1");
   store->require_subcommand(1);
-  CLI::App* verb = store->add_subcommand("verify", "Check every file of a stopped node's stores");
+  CLI::App* verb = store->add_subcommand("verify", "Check a stopped node's stores and records");
   verb->footer(
       "Examples:\n  parley store verify var/kv/r1\n"
       "  parley store verify var/kv/r1/journal\n\n"

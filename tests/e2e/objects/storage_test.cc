@@ -242,7 +242,8 @@ TEST(StorageTest, DataOfAnotherBackendIsRefusedWithTheCommandsThatCarryItOver) {
   ShippedCluster cluster{"kv.toml", with_store("rocksdb")};
   cluster.start_all();
   cluster.stop_all();
-  ASSERT_TRUE(fs::remove(cluster.data_of("r1") / "revision.0"));  // As after release 0.3.0.
+  for (const char* copy : {"revision.0", "revision.0.spare"})  // As after release 0.3.0.
+    ASSERT_TRUE(fs::remove(cluster.data_of("r1") / copy));
   const std::string other = cluster.variant({{"backend = .*", "backend = \"chain\""}});
   const Finished run = run_parley("run " + other + " --node r1");
   EXPECT_EQ(run.status, 78) << run.output;

@@ -5,6 +5,7 @@
 
 #include <nlohmann/json.hpp>
 
+#include "apps/control/records/record_table.h"
 #include "tests/e2e/stores/recorded_cluster.h"
 
 namespace parley::e2e::offline_commands_test {
@@ -98,6 +99,13 @@ class DamagedDirectoryTest : public testing::TestWithParam<std::string> {
       EXPECT_EQ(refused.status, 74);
       EXPECT_THAT(refused.output, HasSubstr("the node is running"));
     }
+    for (const auto& entry : fs::directory_iterator{running}) {
+      const fs::path name = entry.path().filename();
+      if (name.extension() == ".new") continue;  // It is being written.
+      const auto row = records::match(name.string() + (entry.is_directory() ? "/" : ""));
+      EXPECT_TRUE(row && (row->kind != records::Kind::Store || name == GetParam()))
+          << name << " needs a row in apps/control/records/record_table.cc";
+    }
     cluster_.stop(SIGTERM);
     node_ = node_with(cluster_, "late-value");
   }
@@ -111,6 +119,14 @@ TEST_P(DamagedDirectoryTest, VerifyNamesWhatIsWrong) {
   EXPECT_EQ(verify(node_ / GetParam()).status, 0);
   EXPECT_EQ(verify(node_.parent_path()).status, 78);
   EXPECT_EQ(verify(node_ / "nothing").status, 74);
+  for (const char* name : {"cluster.toml", "histories", "objects.code.spare", "revision.0"}) {
+    const std::string intact = text_of_file(node_ / name);
+    std::ofstream{node_ / name} << '?' << intact;
+    const Finished refused = verify(node_);
+    EXPECT_EQ(refused.status, 1);
+    EXPECT_THAT(refused.output, HasSubstr(std::string{name} + ": damaged"));
+    std::ofstream{node_ / name} << intact;
+  }
   fs::path log;
   for (const auto& [path, content] : contents_of(node_)) {
     if (content.find("late-value") != std::string::npos) log = path;

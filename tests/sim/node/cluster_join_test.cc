@@ -77,6 +77,36 @@ TEST_F(ClusterJoinTest, OnlyAnEarlierReleasesDirectoryDoubtsARevisionThatDeletes
   }
 }
 
+TEST_F(ClusterJoinTest, ANodeThatHasLostItsRevisionWaitsForOneThatIsNoOlder) {
+  using records::Kind;
+  for (const std::uint64_t version : {1U, 2U}) {
+    stored_.clear();
+    hints_.clear();
+    use_directory("made\n");
+    revision::Revision own = **fetch({}, r3);
+    own.version = version;
+    ASSERT_TRUE(revision::write_revision_file(directory_, {encode_revision(own)}));
+    records::Record{directory_, Kind::Revision}.discard();
+    EXPECT_FALSE(boots());
+    answer(r1, 0, 7);
+    answer(r2, 0, 7);
+    EXPECT_FALSE(boots());
+    answer(r1, 1, 7);
+    EXPECT_EQ(boots(), version == 1);
+    EXPECT_EQ(records::Record(directory_, Kind::LostRevision).exists(), version == 1);
+  }
+}
+
+TEST_F(ClusterJoinTest, ADamagedFileWithoutOtherEvidenceNeedsTheWordOfAllPeers) {
+  use_directory("made\n");
+  ASSERT_TRUE((directory_ / "revision").replace(view_of("damaged")));
+  answer(r1, 0, 7);
+  EXPECT_FALSE(boots());
+  answer(r2, 0, 7);
+  EXPECT_TRUE(boots());
+  EXPECT_FALSE(has_revision());
+}
+
 TEST_F(ClusterJoinTest, AnEmptyNodeWaitsWhileItsPeersBelongToDifferentClusters) {
   answer(r1, 0, 7);
   answer(r2, 1, 8);

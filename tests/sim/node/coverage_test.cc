@@ -76,7 +76,7 @@ struct Workload {
   std::uint64_t seeds = 0;
 };
 
-constexpr std::size_t workload_count = 15;
+constexpr std::size_t workload_count = 16;
 
 std::array<Workload, workload_count> workloads() {
   using enum FaultClass;
@@ -113,6 +113,7 @@ std::array<Workload, workload_count> workloads() {
       {{store, "apply/chain"}, mistakes, 10},
       {{store, store, "apply/five_members", "apply/other_members"}, at_steps, 24},
       {{three}, rebuilds, 40},
+      {{store, store}, with_faults({{.fault = BitRot, .every_ticks = 1'000}}, false), 8},
       {{three, three}, failing_writes, 4},
   });
 }
