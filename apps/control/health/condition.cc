@@ -76,8 +76,7 @@ constexpr ConditionRule rules_by_kind[] = {
     {ConditionKind::RevisionRefused, "revision_refused", ConditionEffect::Degraded,
      "Give the node what its log asks for, or cancel the change."},
     // A node's disk has no room for more data, so the node counts as failed. Writes that add data
-    // are
-    // refused if too few members have room.
+    // are refused if too few members have room.
     {ConditionKind::DiskFull, "disk_full", ConditionEffect::Degraded,
      "Enlarge the disk, or delete keys or other programs' files. Keep the store's files."},
     // A comparison has found that the replicas of an object hold different states.

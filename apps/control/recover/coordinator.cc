@@ -92,8 +92,9 @@ void Coordinator::plan(bool is_final, std::function<void(const Result<RecoveryPl
     *made = std::move(*plan);
     return Result<revision::ChangePlan>{revision::ChangePlan{made->next}};
   };
+  // Unlike an apply, a recovery adds no node, so the host must not try to make keys for it.
   environment_.revision_loader()->plan(
-      revisions_.reconciler().revision(), planning, is_final,
+      revisions_.reconciler().revision(), planning, false,
       [made, done = std::move(done)](const Result<revision::ChangePlan>& change) {
         if (!change) return done(change.error());
         made->next = change->next;
