@@ -150,13 +150,11 @@ Result<Founding> founding_rule(const Deployment& file, bool is_forced,
 std::string founding_forbidden_because(const Deployment& file) {
   if (!file.allow_founding) {
     return "[deployment] allow_founding = false forbids a new cluster. If the cluster is new, "
-           "start "
-           "its nodes once without that key";
+           "start its nodes once without that key";
   }
   if (file.founding != Deployment::FoundingRule::Never) return {};
   return "its file is for a cluster that exists ([deployment] founding = \"never\"). If no node "
-         "has "
-         "any data, start the members once with `parley run --force-founding`";
+         "has any data, start the members once with `parley run --force-founding`";
 }
 
 FilePath data_beside(const FilePath& directory, const Deployment& deployment, PrincipalId self) {
