@@ -78,7 +78,7 @@ class Cluster final : private ClusterObserver {
     const auto has = [&](const Bytes& bytes) {
       return text_of(bytes).find(key) != std::string::npos;
     };
-    return std::ranges::any_of(disk(node).recover(), [&](const autoauto& log) each) {
+    return std::ranges::any_of(disk(node).recover(), [&](const auto& each) {
       return std::ranges::any_of(each.second.snapshot_chunks, has) ||
              std::ranges::any_of(each.second.records, has, &Recovered::Record::bytes);
     });
