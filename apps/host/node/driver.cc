@@ -12,6 +12,7 @@
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"
 #include "apps/host/storage/trace_writer.h"
+#include "apps/service/disk/stalled_sync.h"
 #include "apps/service/engine_tick.h"
 #include "core/base/overloaded.h"
 #include "core/kernel/kernel_notes.h"
@@ -27,9 +28,6 @@ constexpr std::uint64_t request_id_mask = (std::uint64_t{1} << 62) - 1;
 /// While a sync stalls, inputs are taken until this much waits for it.
 constexpr std::size_t held_bytes_max = std::size_t{64} << 20;
 constexpr std::size_t held_steps_max = 65'536;
-
-/// A sync that has taken this long holds back output even if all its writes are background writes.
-constexpr Duration background_sync_max = 2 * DelayReport::period;
 
 /// About how much memory the outputs of a step take until they may leave.
 std::size_t size_of(const NodeOutput& output) {

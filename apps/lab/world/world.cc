@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "apps/checkers/trace/trace.h"
+#include "apps/service/disk/stalled_sync.h"
 #include "core/base/overloaded.h"
 
 namespace parley {
@@ -58,6 +59,7 @@ struct DiskQueue {
   std::deque<Waiting> waiting;
   std::vector<Report> reports;  ///< Writes that timer_durable will report, in order.
   std::uint64_t syncing = 0;    ///< What the current sync covers; 0: there is none.
+  Duration sync_began_at{};
   Duration hangs_until{};
 };
 
@@ -261,7 +263,9 @@ void World::step(PrincipalId node, const NodeInput& input) {
   if (setting_.observe_steps) observer_.on_step(node, input, choices_.chosen, output_);
   if (!output_.notes.empty()) observer_.on_notes(node, output_.notes);
   apply_timers(node, output_);
-  const bool blocks = output_.blocks();
+  const bool is_stalled = slot.disk != nullptr && slot.disk->syncing != 0 &&
+                          now_ - slot.disk->sync_began_at >= background_sync_max;
+  const bool blocks = output_.blocks() || is_stalled;
   if (!output_.persists.empty()) write(node, slot);
   const bool waits = slot.disk != nullptr && !slot.disk->waiting.empty();
   if (blocks || waits) return enqueue_durable(*slot.disk, blocks);
@@ -348,6 +352,7 @@ void World::enqueue_durable(DiskQueue& queue, bool blocks) {
 
 void World::begin_sync(PrincipalId node, Slot& slot) {
   slot.disk->syncing = slot.disk->disk.appended();
+  slot.disk->sync_began_at = now_;
   const Duration time{disk_prng_.between(setting_.sync_min.count(), setting_.sync_max.count())};
   queue_.push(std::max(now_, slot.disk->hangs_until) + time * sync_factor_, EventKind::Synced,
               node_events_.add({node, slot.incarnation}));
