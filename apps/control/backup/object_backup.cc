@@ -148,7 +148,7 @@ Result<BackupOrigin> ObjectBackup::origin_of(const BackupSource& source,
   BackupIdentity identity = read_backup_identity(environment_.directory());
   if (revision::compare_ids(ids, identity.cluster) != revision::Kinship::Other)
     ids.merge(identity.cluster);
-  identity.cluster = revision::identity_of(nullptr, std::move(ids)).known;
+  identity.cluster = revision::identity_of(revision::Revision{}, std::move(ids)).known;
   if (identity.writer == 0) {
     // The numbers of a simulated driver differ only within one cluster.
     identity.writer = (random ^ (now_ms() << 20)) | 1;
