@@ -356,12 +356,24 @@ Result<ClusterRecord> merged_record(const FilePath& directory, const ClusterReco
   return kept;
 }
 
-Result<ClusterRecord> accepted_record(const FilePath& directory, const ClusterRecord& wanted,
-                                      const std::optional<std::string>& text) {
-  if (text) return merged_record(directory, wanted, *text);
-  if (!holds_data(directory)) return wanted;
-  return unfit(directory,
-               "the directory holds data, but no cluster.toml that identifies its owner");
+struct AcceptedRecord {
+  Result<ClusterRecord> record;
+  bool is_of_spare = false;
+};
+
+/// The spare copy takes the place of a file that is missing or does not fit.
+AcceptedRecord accepted_record(const FilePath& directory, const ClusterRecord& wanted,
+                               const ClusterTexts& found) {
+  const auto& [text, spare] = found;
+  Result<ClusterRecord> first = wanted;
+  if (text) first = merged_record(directory, wanted, *text);
+  if (spare && spare != text && (!text || !first)) {
+    Result<ClusterRecord> second = merged_record(directory, wanted, *spare);
+    if (second || (!text && holds_data(directory))) return {std::move(second), true};
+  }
+  if (text || !holds_data(directory)) return {std::move(first)};
+  return {
+      unfit(directory, "the directory holds data, but no cluster.toml that identifies its owner")};
 }
 
 }  // namespace
@@ -532,28 +544,22 @@ Numbering recorded_numbering(const FilePath& data_dir, const Deployment& deploym
 }
 
 Status check_directory(const FilePath& directory, const ClusterRecord& wanted) {
-  const auto [text, spare] = read_cluster_texts(directory);
-  const Result<ClusterRecord> kept = accepted_record(directory, wanted, text ? text : spare);
-  if (kept || (spare && merged_record(directory, wanted, *spare))) return {};
-  return kept.error();
+  const Result<ClusterRecord> kept =
+      accepted_record(directory, wanted, read_cluster_texts(directory)).record;
+  return kept ? Status{} : kept.error();
 }
 
 Result<ClusterRecord> claim_directory(const FilePath& directory, const ClusterRecord& wanted,
                                       const Warn& warn) {
-  const auto [text, spare] = read_cluster_texts(directory);
-  Result<ClusterRecord> kept = accepted_record(directory, wanted, text ? text : spare);
-  bool uses_spare = !text;
-  if (!kept && text && spare && spare != text) {
-    Result<ClusterRecord> restored = merged_record(directory, wanted, *spare);
-    uses_spare = restored.ok();
-    if (restored) kept = std::move(restored);
-  }
+  const ClusterTexts found = read_cluster_texts(directory);
+  const auto& [text, spare] = found;
+  const auto [kept, is_of_spare] = accepted_record(directory, wanted, found);
   if (!kept) return kept;
   drop_records_of_deleted(directory, *kept);
   if (text == spare && text == encode_cluster_record(*kept)) return kept;
   if (Status written = write_cluster_record(directory, *kept); !written) return written.error();
   if (text != spare) {
-    warn(cluster_file(directory).copies().at(uses_spare ? 0 : 1).string() +
+    warn(cluster_file(directory).copies().at(is_of_spare || !text ? 0 : 1).string() +
          " was damaged, missing or out of date; the node has written the record again");
   }
   return kept;
