@@ -160,6 +160,19 @@ class LossTest(CounterTest):
         hosts.start(0)
         self.push(4)
 
+    def test_a_recorded_recovery_of_format_20_takes_its_members_back(self) -> None:
+        hosts = self.hosts
+        shutil.unpack_archive(ROOT / "tests/fixtures/format_20/recovered.tar.xz", hosts.folder)
+        hosts.write()
+        hosts.start(0)
+        hosts.expect(0, "GET first", "1")
+        hosts.start(1, 2)
+        self.await_log(0, "to r0, r1, r2")
+        hosts.kill(0)
+        hosts.expect(1, "GET second", "2")
+        hosts.parley(1, "objects salvage", "kv", "data/r1/before-recovery.1", "kv.state")
+        self.assertIn(b"without-r0", (hosts.home(1) / "kv.state").read_bytes())
+
     def test_an_object_in_memory_recovers_beside_a_durable_one(self) -> None:
         hosts = self.hosts
         hosts.tables, hosts.served = table("meter", "'meter'", store="memory"), ["meter"]
