@@ -41,7 +41,7 @@ TEST_F(StoresTest, ANodeThatCrashedBeforeItsStoreWasMadeStartsAnew) {
 
 TEST_F(StoresTest, TheLatestTornAppendsAreKeptWithoutTheirZeros) {
   const std::filesystem::path place = directory_.path() / "journal";
-  const std::filesystem::path folder = directory_.path() / "damaged";
+  const std::filesystem::path aside = directory_.path() / "damaged";
   std::filesystem::create_directory(place);
   const StoreReport report{.torn_file = place / "log", .torn_offset = 6};
   const auto keep = [&](const std::string& tail) {
@@ -49,20 +49,20 @@ TEST_F(StoresTest, TheLatestTornAppendsAreKeptWithoutTheirZeros) {
     return keep_torn_append(place, report);
   };
   EXPECT_TRUE(keep("").ends_with("last append is truncated"));
-  std::ofstream{folder} << "in the way";
+  std::ofstream{aside} << "in the way";
   EXPECT_NE(keep("cut").find("cannot be kept"), std::string::npos);
-  std::filesystem::remove(folder);
-  std::filesystem::create_directories(folder / "journal.1");
-  std::ofstream{folder / "journal.torn.1.tmp"} << "interrupted";
+  std::filesystem::remove(aside);
+  std::filesystem::create_directories(aside / "journal.1");
+  std::ofstream{aside / "journal.torn.1.tmp"} << "interrupted";
   for (unsigned number = 1; number <= torn_copies_max + 3; ++number) {
-    const std::filesystem::path copy = folder / ("journal.torn." + std::to_string(number));
+    const std::filesystem::path copy = aside / ("journal.torn." + std::to_string(number));
     const std::string tail = '\0' + std::to_string(number);
     EXPECT_TRUE(keep(tail).ends_with(copy.string()));
     EXPECT_EQ(local_file(copy).read().value(), tail);
   }
-  EXPECT_EQ(local_file(folder).readable_entries().size(), torn_copies_max + 1);
-  EXPECT_TRUE(std::filesystem::exists(folder / "journal.1"));
-  EXPECT_FALSE(std::filesystem::exists(folder / "journal.torn.3"));
+  EXPECT_EQ(local_file(aside).readable_entries().size(), torn_copies_max + 1);
+  EXPECT_TRUE(std::filesystem::exists(aside / "journal.1"));
+  EXPECT_FALSE(std::filesystem::exists(aside / "journal.torn.3"));
 }
 
 }  // namespace
