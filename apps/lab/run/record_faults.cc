@@ -88,7 +88,8 @@ class RecordFaults final : public Workload {
   }
 
   void schedule(const FaultPlan& fault) {
-    run_.hosts.schedule(1ms + draw_up_to(prng_, run_.ticks(2 * fault.every_ticks)), [this, &fault] {
+    const Duration pause = draw_up_to(prng_, run_.ticks(2 * fault.every_ticks)) / tempo_;
+    run_.hosts.schedule(1ms + pause, [this, &fault] {
       if (is_healed_ || (fault.ticks.to > 0 && run_.world.now() > run_.ticks(fault.ticks.to)))
         return;
       inject();
@@ -97,9 +98,9 @@ class RecordFaults final : public Workload {
   }
 
   void inject() {
-    // The records are the evidence against a lost or wrong store, so the two faults do not overlap.
+    // A node that has lost its store is failed already, and may get its old directory back.
     const std::optional<PrincipalId> node = run_.draw_node(prng_, [&](PrincipalId each) {
-      return run_.storage.losses().empty() && !run_.storage.is_stray(each) &&
+      return !run_.storage.losses().contains(each) && !run_.storage.is_stray(each) &&
              run_.nodes.machine(each).guards_revisions &&
              read_contact(directory(each)) == Contact::Made;
     });
@@ -156,6 +157,8 @@ class RecordFaults final : public Workload {
   bool may_lose_wholly(PrincipalId node, const records::Record& record) const {
     const records::Row& row = record.row();
     if (row.on_absence == records::OnAbsence::Overlook) return row.is_watched;
+    // The excuses rely on the witnesses that a loss had when it happened.
+    if (row.kind == records::Kind::Witness) return run_.storage.losses().empty();
     if (row.spare == records::Spare::None || row.on_absence == records::OnAbsence::Continue)
       return true;
     const auto lacks_vote = [&](const auto& each) {
@@ -199,6 +202,8 @@ class RecordFaults final : public Workload {
 
   RunContext& run_;
   Prng prng_{run_.seed ^ 0x7265636F};
+  /// As in the injector, the faults of some runs come much faster than the plan says.
+  std::int64_t tempo_ = std::int64_t{1} << prng_.below(5);
   std::map<PrincipalId, std::vector<Injury>> injuries_;
   bool is_healed_ = false;
 };
