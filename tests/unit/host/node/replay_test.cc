@@ -96,6 +96,7 @@ TEST_F(RecordedRunTest, ATornLastEventIsTolerated) {
 TEST_F(RecordedRunTest, ATraceThatCannotBeWrittenEndsWithATruncatedEvent) {
   const std::size_t whole = record().size();
   std::string log;
+  set_log_level("error");
   set_log_handler([&](auto /*level*/, auto /*who*/, auto message) { log += message; });
   rlimit before{};
   ASSERT_EQ(::getrlimit(RLIMIT_FSIZE, &before), 0);
@@ -104,6 +105,7 @@ TEST_F(RecordedRunTest, ATraceThatCannotBeWrittenEndsWithATruncatedEvent) {
   const std::string bytes = record();
   ::setrlimit(RLIMIT_FSIZE, &before);
   set_log_handler({});
+  set_log_level("off");
   const auto report = replay_of(bytes);
   ASSERT_TRUE(report.ok()) << report.error().message;
   EXPECT_TRUE(report.value().torn);
