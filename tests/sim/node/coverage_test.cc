@@ -76,7 +76,7 @@ struct Workload {
   std::uint64_t seeds = 0;
 };
 
-constexpr std::size_t workload_count = 16;
+constexpr std::size_t workload_count = 17;
 
 std::array<Workload, workload_count> workloads() {
   using enum FaultClass;
@@ -87,6 +87,8 @@ std::array<Workload, workload_count> workloads() {
   const Plan mistakes =
       with_faults({{.fault = WrongDirectory, .every_ticks = 2'000, .lasts_ticks = {1'000, 8'000}},
                    {.fault = WrongFile, .every_ticks = 4'000}});
+  const Plan wrong_files =
+      with_faults({{.fault = WrongFile, .every_ticks = 500, .lasts_ticks = {100, 600}}});
   // Such a long interval leaves the faults to the steps of the changes.
   const Plan at_steps = with_faults({{.fault = LongAbsence, .every_ticks = 1'000'000},
                                      {.fault = PowerFailure, .every_ticks = 1'000'000},
@@ -112,6 +114,7 @@ std::array<Workload, workload_count> workloads() {
       {{three, three}, lasting(OneWayLink), 6},
       {{store, "apply/chain"}, mistakes, 10},
       {{store, store, "apply/five_members", "apply/other_members"}, at_steps, 24},
+      {{store, "apply/chain", store}, wrong_files, 6},
       {{three}, rebuilds, 40},
       {{store, store}, with_faults({{.fault = BitRot, .every_ticks = 1'000}}, false), 8},
       {{three, three}, failing_writes, 4},
