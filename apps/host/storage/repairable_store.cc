@@ -21,13 +21,20 @@ RepairableStore::RepairableStore(const StoreFactory& factory, std::filesystem::p
       reserve_(reserve),
       store_(std::move(store)) {
   hold_directory();
-  connect_reserve();
+  connect_store();
 }
 
-void RepairableStore::connect_reserve() {
+void RepairableStore::connect_store() {
   reports_shortage_ = store_->on_shortage(
       [&reserve = reserve_](std::uint64_t bytes) { return reserve.on_shortage(bytes); });
   if (!reports_shortage_) reserve_.leave_room();
+  if (auto* const marking = dynamic_cast<MarkingStore*>(store_.get()))
+    mark_syncer_.emplace(*marking);
+}
+
+void RepairableStore::close_store() {
+  mark_syncer_.reset();
+  store_.reset();
 }
 
 Status RepairableStore::reclaim(std::uint64_t room) {
@@ -116,6 +123,7 @@ Status RepairableStore::sync() {
   const std::lock_guard lock{mutex_};
   if (failed_) return *failed_;
   Status synced = store_->sync();
+  if (mark_syncer_) mark_syncer_->on_synced();
   if (Status here = check_directory(); !here) return here;
   if (replacement_ != nullptr) abandon_repair_unless(synced ? replacement_->sync() : synced);
   return synced;
@@ -222,7 +230,7 @@ Result<std::optional<std::filesystem::path>> RepairableStore::finish_repair() {
 
 Result<std::filesystem::path> RepairableStore::switch_stores() {
   replacement_.reset();
-  store_.reset();
+  close_store();
   reserve_.make_room(reserve_.target());
   Result<std::filesystem::path> aside = install_replacement(place_);
   if (!aside) return aside;
@@ -232,11 +240,11 @@ Result<std::filesystem::path> RepairableStore::switch_stores() {
 }
 
 Status RepairableStore::open_again(const StoreFactory& factory) {
-  store_.reset();
+  close_store();
   Result<std::unique_ptr<Store>> opened = factory.open(place_, config_);
   if (!opened) return opened.error();
   store_ = std::move(*opened);
-  connect_reserve();
+  connect_store();
   for (const auto& [instance, log] : logs_) {
     const Result<Recovered> read = store_->recover_as_stream(instance);
     if (!read) return read.error();

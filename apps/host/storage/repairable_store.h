@@ -17,6 +17,7 @@
 
 #include "apps/host/storage/disk_reserve.h"
 #include "apps/host/storage/log_mirror.h"
+#include "apps/host/storage/mark_syncer.h"
 #include "core/api/store.h"
 
 namespace parley {
@@ -58,7 +59,8 @@ class RepairableStore final : public Store {
  private:
   Result<Recovered> mirror(InstanceId instance, Result<Recovered> log);
   void hold_directory();
-  void connect_reserve();
+  void connect_store();
+  void close_store();
   Status check_directory();
   Status recover_all(Store& store) const;
   Status append_to_replacement(std::span<const StoreChange> changes);
@@ -75,6 +77,7 @@ class RepairableStore final : public Store {
   int directory_ = -1;  ///< Kept open, so that no other directory gets its inode.
   std::pair<std::uint64_t, std::uint64_t> identity_{};  ///< Its device and inode.
   std::unique_ptr<Store> store_;
+  std::optional<MarkSyncer> mark_syncer_;  ///< It ends before the store does.
   /// Shared with all garbage that is not destroyed yet.
   std::shared_ptr<void> garbage_token_ = std::make_shared<int>();
   std::map<InstanceId, LogMirror> logs_;

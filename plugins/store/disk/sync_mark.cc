@@ -13,10 +13,6 @@ namespace {
 
 constexpr std::size_t slot_size = 512;
 constexpr std::size_t slot_content_size = slot_size - 8;
-/// The mark is synced after a whole period without a write, or after this many periods. A busy
-/// store needs that less, because each of its appends names the last sync before it.
-constexpr std::chrono::milliseconds quiet_period{50};
-constexpr int busy_periods_max = 20;
 constexpr std::uint64_t unknown_boot = 1;
 
 constexpr std::array mark_fields{
@@ -113,16 +109,6 @@ Result<std::optional<SyncMark>> read_sync_mark(const std::filesystem::path& dire
   return std::optional{mark};
 }
 
-SyncMarkFile::~SyncMarkFile() {
-  if (!syncer_.joinable()) return;
-  {
-    const Lock lock{mutex_};
-    is_closing_ = true;
-  }
-  wake_.notify_one();
-  syncer_.join();
-}
-
 Status SyncMarkFile::open(const std::filesystem::path& directory, std::uint64_t format,
                           const SyncMark& mark) {
   const std::string path = directory / sync_mark_name;
@@ -145,8 +131,6 @@ Status SyncMarkFile::open(const std::filesystem::path& directory, std::uint64_t 
 Status SyncMarkFile::write(const SyncMark& mark) {
   const Lock lock{mutex_};
   if (!background_status_) return background_status_;
-  if (!syncer_.joinable()) syncer_ = std::thread{[this] { sync_in_background(); }};
-  if (serial_ == durable_serial_) wake_.notify_one();
   return write_slot(mark);
 }
 
@@ -188,17 +172,9 @@ Status SyncMarkFile::sync_slot(Lock& lock) {
   return synced;
 }
 
-void SyncMarkFile::sync_in_background() {
+void SyncMarkFile::sync() {
   Lock lock{mutex_};
-  while (background_status_) {
-    wake_.wait(lock, [this] { return is_closing_ || serial_ != durable_serial_; });
-    for (int period = 0; period < busy_periods_max; ++period) {
-      const std::uint64_t before = serial_;
-      if (wake_.wait_for(lock, quiet_period, [this] { return is_closing_; })) return;
-      if (serial_ == before) break;
-    }
-    if (serial_ != durable_serial_) background_status_ = sync_slot(lock);
-  }
+  if (background_status_ && serial_ != durable_serial_) background_status_ = sync_slot(lock);
 }
 
 }  // namespace parley::disk

@@ -7,10 +7,8 @@
 //   slot = format:u64 serial:u64 SyncMark's fields:u64... zeros checksum:u64     (512 bytes)
 #pragma once
 
-#include <condition_variable>
 #include <mutex>
 #include <optional>
-#include <thread>
 
 #include "plugins/store/disk/file.h"
 
@@ -47,21 +45,17 @@ std::uint64_t current_boot();
 Result<std::optional<SyncMark>> read_sync_mark(const std::filesystem::path& directory,
                                                std::uint64_t format, StoreReport& report);
 
-/// One thread at a time may use it. Writes go to one slot until that slot is synced, so that the
-/// other one is durable and unchanged whenever the power fails.
+/// One thread at a time may use it, and a second one may call `sync`. Writes go to one slot until
+/// that slot is synced, so that the other one is durable and unchanged whenever the power fails.
 class SyncMarkFile {
  public:
-  SyncMarkFile() = default;
-  ~SyncMarkFile();
-  SyncMarkFile(const SyncMarkFile&) = delete;
-  SyncMarkFile& operator=(const SyncMarkFile&) = delete;
-
   /// Writes `mark` durably. Creates the file, or replaces one that has no valid slot.
   Status open(const std::filesystem::path& directory, std::uint64_t format, const SyncMark& mark);
   bool is_open() const { return file_.is_open(); }
-  /// Writes the mark so that it survives the end of the process. Another thread syncs it once the
-  /// writes pause, and once a second otherwise. If that sync fails, the next write fails.
+  /// Writes the mark so that it survives the end of the process.
   Status write(const SyncMark& mark);
+  /// Makes the last write durable. If that fails, the next write fails.
+  void sync();
   /// Writes and syncs one slot after the other.
   Status write_durably(const SyncMark& mark);
   /// What is wrong with the open file; empty if it is in place and both slots are valid.
@@ -72,18 +66,14 @@ class SyncMarkFile {
   Status write_slot(const SyncMark& mark);
   /// Releases the lock while it waits for the disk.
   Status sync_slot(Lock& lock);
-  void sync_in_background();
 
   File file_;
   std::uint64_t format_ = 0;
   Bytes slot_;
-  std::mutex mutex_;  ///< For the writes to the file, and the members below.
-  std::condition_variable wake_;
+  std::mutex mutex_;          ///< For the writes to the file, and the members below.
   std::uint64_t serial_ = 0;  ///< Of the slot written last; its lowest bit is the slot's place.
   std::uint64_t durable_serial_ = 0;
   Status background_status_;
-  bool is_closing_ = false;
-  std::thread syncer_;  ///< It starts with the first `write`.
 };
 
 }  // namespace parley::disk

@@ -4,6 +4,7 @@
 #include <map>
 #include <string>
 
+#include "core/api/marking_store.h"
 #include "core/base/assert.h"
 #include "plugins/store/disk/shortage.h"
 #include "plugins/store/disk/sync_mark.h"
@@ -27,7 +28,7 @@ constexpr std::uint64_t new_file_bytes = std::uint64_t{576} << 10;
 /// One frame in this many states where every log ends.
 constexpr std::uint64_t frames_per_statement = 16;
 
-class Journal final : public Store {
+class Journal final : public Store, public MarkingStore {
  public:
   Journal(fs::path directory, std::uint64_t segment_size)
       : directory_(std::move(directory)),
@@ -84,6 +85,8 @@ class Journal final : public Store {
     if (buffer_.capacity() > kept_capacity_max) Bytes{}.swap(buffer_);
     return {};
   }
+
+  void sync_mark() override { mark_file_.sync(); }
 
   Status sync() override {
     if (failed_) return *failed_;

@@ -6,6 +6,7 @@
 
 #include <map>
 
+#include "core/api/marking_store.h"
 #include "core/api/store_damage.h"
 #include "core/base/assert.h"
 #include "core/base/overloaded.h"
@@ -84,7 +85,7 @@ class BatchWriter {
   engine::WriteBatch& batch_;
 };
 
-class RocksDb final : public Store {
+class RocksDb final : public Store, public MarkingStore {
  public:
   RocksDb(std::string directory, disk::File lock, std::uint64_t segment_bytes)
       : directory_(std::move(directory)), lock_(std::move(lock)), segment_bytes_(segment_bytes) {}
@@ -150,6 +151,8 @@ class RocksDb final : public Store {
     if (segment_used_ >= 2 * segment_bytes_) return sync();
     return {};
   }
+
+  void sync_mark() override { mark_file_.sync(); }
 
   Status sync() override {
     if (failed_) return *failed_;

@@ -8,13 +8,11 @@
 #include <sys/syscall.h>
 #include <unistd.h>
 
-#include <chrono>
-#include <condition_variable>
 #include <map>
 #include <mutex>
 #include <sstream>
-#include <thread>
 
+#include "core/api/marking_store.h"
 #include "plugins/store/journal/journal.h"
 #include "plugins/store/rocksdb/rocksdb.h"
 #include "tests/unit/plugins/store/durable_store_fixture.h"
@@ -35,30 +33,17 @@ class SyncedFiles {
   SyncedFiles(const SyncedFiles&) = delete;
   SyncedFiles& operator=(const SyncedFiles&) = delete;
 
-  /// The stores also sync from threads of their own.
+  /// RocksDB also syncs from threads of its own.
   static void on_sync(int descriptor) {
     const std::scoped_lock lock{mutex_};
     struct stat file {};
     if (active_ == nullptr || ::fstat(descriptor, &file) != 0 || !S_ISREG(file.st_mode)) return;
     active_->by_inode_[file.st_ino] = contents_of("/proc/self/fd/" + std::to_string(descriptor));
-    if (std::this_thread::get_id() == active_->test_thread_) ++active_->own_syncs_[file.st_ino];
-    active_->changed_.notify_all();
   }
 
   std::string synced_contents(const std::filesystem::path& path) {
     const std::scoped_lock lock{mutex_};
     return by_inode_[inode_of(path)];
-  }
-  /// How often the test's own thread has synced the file.
-  int own_syncs(const std::filesystem::path& path) {
-    const std::scoped_lock lock{mutex_};
-    return own_syncs_[inode_of(path)];
-  }
-  /// Waits until some thread has synced what the file holds now.
-  bool await_sync(const std::filesystem::path& path) {
-    std::unique_lock lock{mutex_};
-    return changed_.wait_for(lock, std::chrono::minutes{1},
-                             [&] { return by_inode_[inode_of(path)] == contents_of(path); });
   }
 
   /// Writes what a power failure may leave of a directory. A file that was never synced is empty.
@@ -86,9 +71,6 @@ class SyncedFiles {
   static inline std::mutex mutex_;
   static inline SyncedFiles* active_ = nullptr;
   std::map<ino_t, std::string> by_inode_;
-  std::map<ino_t, int> own_syncs_;
-  std::thread::id test_thread_ = std::this_thread::get_id();
-  std::condition_variable changed_;
 };
 
 template <class Factory>
@@ -114,15 +96,15 @@ TYPED_TEST(PowerFailureTest, KeepsEveryRecordForWhichSyncHasReturned) {
   }
 }
 
-TYPED_TEST(PowerFailureTest, AnIdleStoreSyncsItsMarkOutsideOfTheCommit) {
+TYPED_TEST(PowerFailureTest, TheMarkIsSyncedOnRequestAndNotByTheCommit) {
   SyncedFiles synced;
   const auto store = this->open(this->directory_).value();
   ASSERT_TRUE(store->recover(this->instance).ok());
   const std::filesystem::path mark = this->directory_ / "synced";
-  const int syncs_of_opening = synced.own_syncs(mark);
   for (std::size_t next = 1; next <= 2;) {
     ASSERT_TRUE(this->append_next(*store, next).ok() && store->sync().ok());
-    ASSERT_TRUE(synced.await_sync(mark));
+    EXPECT_NE(synced.synced_contents(mark), contents_of(mark));
+    dynamic_cast<MarkingStore&>(*store).sync_mark();
     const std::filesystem::path copy = this->scratch_ / std::to_string(next);
     synced.write_survivors(this->directory_, copy);
     // Beyond a stale mark, these zeros would pass for an interrupted write.
@@ -134,12 +116,11 @@ TYPED_TEST(PowerFailureTest, AnIdleStoreSyncsItsMarkOutsideOfTheCommit) {
     const Config config{{{"segment_size", std::int64_t{8} << 20}}};
     EXPECT_EQ(TypeParam{}.inspect(copy, config)->condition, StoreReport::Condition::Damaged);
   }
-  EXPECT_EQ(synced.own_syncs(mark), syncs_of_opening);
 }
 
 using SyncMarkTest = DurableStoreTest<journal::Factory>;
 
-TEST_F(SyncMarkTest, ABusyMarkIsSyncedTooAndNeverHasTwoUnsyncedSlots) {
+TEST_F(SyncMarkTest, AMarkNeverHasTwoUnsyncedSlots) {
   SyncedFiles synced;
   const std::filesystem::path path = directory_ / "synced";
   disk::SyncMarkFile file;
@@ -151,15 +132,13 @@ TEST_F(SyncMarkTest, ABusyMarkIsSyncedTooAndNeverHasTwoUnsyncedSlots) {
     StoreReport report;
     EXPECT_EQ(disk::read_sync_mark(directory_, 1, report).value().value().synced, mark.synced);
     const std::string now = contents_of(path);
-    std::string durable = synced.synced_contents(path);
+    const std::string durable = synced.synced_contents(path);
     EXPECT_TRUE(now.starts_with(durable.substr(0, 512)) || now.ends_with(durable.substr(512)));
-    return durable;
   };
-  const std::string first = write();
-  while (write() == first && !HasFailure()) std::this_thread::yield();
-  for (int pause = 0; pause < 3; ++pause) {
-    ASSERT_TRUE(synced.await_sync(path));
-    for (int i = 0; i < 3; ++i) write();
+  for (int writes = 1; writes <= 4; ++writes) {
+    for (int i = 0; i < writes; ++i) write();
+    file.sync();
+    EXPECT_EQ(synced.synced_contents(path), contents_of(path));
   }
 }
 

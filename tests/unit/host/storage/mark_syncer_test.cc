@@ -1,0 +1,30 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/host/storage/mark_syncer.h"
+
+#include <gtest/gtest.h>
+
+#include <atomic>
+
+namespace parley::mark_syncer_test {
+
+struct CountingStore final : MarkingStore {
+  void sync_mark() override {
+    ++marks;
+    marks.notify_all();
+  }
+  std::atomic<int> marks = 0;
+};
+
+TEST(MarkSyncerTest, TheMarkIsSyncedAfterAPauseAndUnderSteadyWrites) {
+  CountingStore store;
+  {
+    MarkSyncer syncer{store};
+    syncer.on_synced();
+    store.marks.wait(0);
+    for (; store.marks == 1; std::this_thread::sleep_for(std::chrono::milliseconds{1}))
+      syncer.on_synced();
+  }
+  EXPECT_LE(store.marks, 3) << "a thousand syncs may not cost a thousand more";
+}
+
+}  // namespace parley::mark_syncer_test
