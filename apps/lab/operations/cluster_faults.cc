@@ -61,12 +61,16 @@ void ClusterFaults::cut_power(FaultClass fault, Duration length) {
   if (run_.world.now() < next_power_cut_) return;
   next_power_cut_ = run_.world.now() + draw_up_to(prng_, 600ms);
   ++injected_[fault];
+  // Hosts often lose their volumes together, and one script reinstalls them all.
+  const bool loses_volumes = fault == FaultClass::BeyondMinority && prng_.below(3) == 0;
+  const bool reinstalls = fault == FaultClass::BeyondMinority && prng_.below(2) == 0;
   for (const PrincipalId node : run_.nodes.running()) {
     if (fault == FaultClass::BeyondMinority && prng_.below(4) == 0) continue;
     run_.nodes.hold(node, true);
     if (fault == FaultClass::BeyondMinority && prng_.below(3) > 0) {
-      const FaultClass damage = damages.at(prng_.below(damages.size()));
-      if (run_.storage.damage(damage, node, prng_) && damage == FaultClass::Wiped)
+      const FaultClass damage =
+          loses_volumes ? FaultClass::Wiped : damages.at(prng_.below(damages.size()));
+      if (run_.storage.damage(damage, node, prng_) && damage == FaultClass::Wiped && reinstalls)
         reinstall(node, length);
     }
     if (const FaultClass damage = damages.at(prng_.below(damages.size())); run_.plan.has(damage))
@@ -78,9 +82,7 @@ void ClusterFaults::cut_power(FaultClass fault, Duration length) {
 /// After an apply, an emptied host may get the file and the keys of its first bundle for a while.
 void ClusterFaults::reinstall(PrincipalId node, Duration length) {
   SimulatedMachine& machine = run_.nodes.machine(node);
-  if (run_.document == 0 || node.value >= run_.tables.deployment.principals.size() ||
-      prng_.below(2) == 0)
-    return;
+  if (run_.document == 0 || node.value >= run_.tables.deployment.principals.size()) return;
   run_.narrate(node, "fault: it is installed from its first bundle");
   machine.files.document = 0;
   machine.has_first_keys = true;

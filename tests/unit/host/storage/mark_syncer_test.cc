@@ -24,7 +24,8 @@ TEST(MarkSyncerTest, TheMarkIsSyncedAfterAPauseAndUnderSteadyWrites) {
     for (; store.marks == 1; std::this_thread::sleep_for(std::chrono::milliseconds{1}))
       syncer.on_synced();
   }
-  EXPECT_LE(store.marks, 3) << "a thousand syncs may not cost a thousand more";
+  // One call may have been waiting for the second mark, and one may have come after it.
+  EXPECT_LE(store.marks, 4);
 }
 
 }  // namespace parley::mark_syncer_test
