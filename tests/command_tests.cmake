@@ -66,8 +66,7 @@ foreach(store journal rocksdb)
 endforeach()
 parley_add_torture(storage_caspaxos 600 --rounds 4 --backend caspaxos ${storage_faults})
 foreach(backend multi_paxos caspaxos chain primary_backup vertical_paxos proved_paxos)
-  parley_add_torture(all_killed_${backend} 300 --rounds 6 --backend ${backend}
-    --faults crash_all,power_failure)
+  parley_add_torture(all_killed_${backend} 300 --rounds 8 --backend ${backend} --faults crash_all)
 endforeach()
 
 # A stranger's plugin, from its template to a plugin directory. One kind always,

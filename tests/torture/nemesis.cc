@@ -247,6 +247,12 @@ Nemesis::Fault Nemesis::disk() {
   const char* names[] = {"full disk", "short write", "failed sync"};
   return {names[form],
           [this, node, faults] {
+            // A node that is still starting waits for space, and does not exit.
+            if (cluster_.running(node)) {
+              const Cluster::Readiness found = cluster_.await_ready(node, *stopping_);
+              if (*stopping_) return;
+              if (!found.ready) return cluster_.note(cluster_.describe(node, found));
+            }
             cluster_.set_store_faults(node, faults);
             cluster_.expect_disk_failure(node);
           },

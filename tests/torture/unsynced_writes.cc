@@ -7,7 +7,9 @@
 #include "plugins/store/disk/sync_mark.h"
 #include "plugins/store/disk/torn_write.h"
 #include "plugins/store/journal/file_reader.h"
+#include "plugins/store/journal/journal.h"
 #include "plugins/store/rocksdb/layout.h"
+#include "plugins/store/rocksdb/rocksdb.h"
 #include "plugins/store/rocksdb/wal_scan.h"
 
 namespace parley::torture {
@@ -75,10 +77,7 @@ Status lose_sectors(disk::File& log, UnsyncedEnd end, Prng& prng) {
   return log.write_at(end.offset, tail);
 }
 
-}  // namespace
-
-Status lose_unsynced_writes(const std::filesystem::path& store, Prng& prng) {
-  const bool is_journal = store.filename() == "journal";
+Status tear_newest_log(const std::filesystem::path& store, bool is_journal, Prng& prng) {
   const std::uint64_t format = is_journal ? journal::current_format : rocksdb::current_format;
   StoreReport ignored;
   const auto found = disk::read_sync_mark(store, format, ignored);
@@ -105,6 +104,19 @@ Status lose_unsynced_writes(const std::filesystem::path& store, Prng& prng) {
   mark.boot += 2;
   if (prng.below(2) == 0) mark.synced = mark.synced_before;
   return disk::SyncMarkFile{}.open(store, format, mark);
+}
+
+}  // namespace
+
+Status lose_unsynced_writes(const std::filesystem::path& store, Prng& prng) {
+  const bool is_journal = store.filename() == "journal";
+  if (Status torn = tear_newest_log(store, is_journal, prng); !torn) return torn;
+  // A node that stays off would recover from its peers later, and so hide a wrong verdict.
+  const Config config{{{"segment_size", std::int64_t{64} << 10}}};
+  const Result<StoreReport> report = is_journal ? journal::Factory{}.inspect(store, config)
+                                                : rocksdb::Factory{}.inspect(store, config);
+  if (!report || report->condition != StoreReport::Condition::Damaged) return {};
+  return Error{ErrorCode::Io, "a power failure counts as damage: " + report->detail};
 }
 
 }  // namespace parley::torture

@@ -14,6 +14,7 @@ namespace parley::torture {
 
 /// `store` is the directory of a `journal` or of a `rocksdb`, and has that name. A kill often comes
 /// between two writes, so two in three such stores first get an append that is then interrupted.
+/// It is an error if the storage plugin then finds damage.
 Status lose_unsynced_writes(const std::filesystem::path& store, Prng& prng);
 
 }  // namespace parley::torture

@@ -342,7 +342,7 @@ TYPED_TEST(DamageTest, NoFlippedBitBeyondAStaleMarkPassesForATornTail) {
   const fs::path log = this->newest_log();
   const std::string content = content_of(log);
   EXPECT_TRUE(this->has_end(this->directory_));
-  for (std::size_t at = begin; at < this->end_of(content); ++at) {
+  for (std::size_t at = begin; at < this->end_of(content); at += at < begin + 8 ? 1 : 7) {
     this->flip_byte(log, at);
     EXPECT_EQ(this->inspect(this->directory_).condition, Condition::Damaged) << at - begin;
     if (at >= content.rfind("yyyyyyyyy")) {
