@@ -19,7 +19,6 @@
 #include "apps/control/start/first_contact.h"
 #include "apps/control/start/first_document.h"
 #include "apps/control/start/greeter.h"
-#include "apps/control/start/node_start.h"
 #include "apps/control/start/rejoin_watch.h"
 #include "apps/control/status/condition_log.h"
 #include "core/base/assert.h"
@@ -63,9 +62,6 @@ NodeControl::~NodeControl() = default;
 Status NodeControl::prepare(Boot& boot) {
   if (Status noted = record_new_directory(environment_.directory(), boot); !noted) return noted;
   recovery_.histories().prepare(boot);
-  const Result<revision::Revision> stored = latest_revision({environment_.directory()});
-  if (boot.founding && stored && recover::founds_recovered_object(*stored, environment_.self()))
-    boot.founding = Founding::Forced;
   if (Status noted = losses_->prepare(boot); !noted) return noted;
   divergence_->prepare(boot);
   if (Status opened = codes_->open(boot); !opened) return opened;
@@ -161,6 +157,8 @@ void NodeControl::on_peer_greeted(PrincipalId peer, ByteView extensions) {
 }
 
 bool NodeControl::admit(const Arrived& arrived) {
+  if (arrived.frame.instance == guard_instance && recovery_.histories().must_not_found())
+    return false;
   if (!has_contact_) {
     const Status noted = record_contact(environment_.directory());
     has_contact_ = noted.ok();

@@ -160,6 +160,26 @@ class LossTest(CounterTest):
         hosts.start(0)
         self.push(4)
 
+    def test_the_first_nodes_found_nothing_once_a_later_one_has_called(self) -> None:
+        hosts = self.hosts
+        hosts.members = [0, 1]
+        hosts.begin()
+        first_file = (hosts.home(0) / "kv.toml").read_text()
+        hosts.members = [0, 1, 2]
+        hosts.write()
+        hosts.parley(0, "keys gen")
+        hosts.start(2)
+        hosts.apply(0)
+        for index in (0, 1):
+            hosts.kill(index)
+            shutil.rmtree(self.data(index))
+            (hosts.home(index) / "kv.toml").write_text(first_file)
+        hosts.start(0)
+        self.await_log(0, "added to it later has called")
+        hosts.start(1)
+        self.await_log(1, "added to it later has called")
+        self.assertEqual(hosts.log(0).count("object kv: history"), 1)
+
     def test_a_recorded_recovery_of_format_20_takes_its_members_back(self) -> None:
         hosts = self.hosts
         shutil.unpack_archive(ROOT / "tests/fixtures/format_20/recovered.tar.xz", hosts.folder)

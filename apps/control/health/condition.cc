@@ -45,7 +45,7 @@ constexpr ConditionRule rules_by_kind[] = {
     // contains `no quorum`.
     {ConditionKind::NoQuorum, "no_quorum", ConditionEffect::Unready,
      "Start the members that are down, or repair the network. A member that runs states its own "
-     "reason."},
+     "reason. If a majority is lost for good, run parley recover."},
     // The node has seen no working quorum for 2.5 s, although every member is available. The reason
     // contains `no progress`.
     {ConditionKind::NoProgress, "no_progress", ConditionEffect::Unready,

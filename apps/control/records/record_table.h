@@ -19,6 +19,7 @@ namespace parley::records {
 enum class Kind : std::uint8_t {
   Cluster,
   KnownCluster,
+  GrownCluster,
   Contact,
   Histories,
   Founders,

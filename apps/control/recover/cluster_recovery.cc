@@ -121,6 +121,22 @@ void ClusterRecovery::poll() {
   timer_->start_after(generation_poll_interval);
 }
 
+bool ClusterRecovery::is_restoring(InstanceId instance) const {
+  return std::ranges::count(pending_restores(*revisions_.reconciler().revision()), instance,
+                            &revision::PlanStep::instance) > 0;
+}
+
+RecoveryView ClusterRecovery::progress() const {
+  RecoveryView view = coordinator_.progress();
+  const revision::Revision& current = *revisions_.reconciler().revision();
+  if (!current.recovery) return view;
+  PrincipalSet returning;
+  for (const auto& [object, nodes] : current.recovery->returning) returning |= nodes;
+  for (const PrincipalId node : returning.members())
+    view.returning.push_back(current.names_of({node}));
+  return view;
+}
+
 void ClusterRecovery::report(std::optional<InstanceId> only, Conditions& out) const {
   const revision::SharedRevision& current = revisions_.reconciler().revision();
   for (const revision::PlanStep& step : pending_restores(*current)) {

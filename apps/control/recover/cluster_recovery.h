@@ -26,6 +26,10 @@ class ClusterRecovery {
   /// Adds the objects that do not have their state yet.
   void report(std::optional<InstanceId> only, Conditions& out) const;
 
+  bool is_restoring(InstanceId instance) const;
+  /// The coordinator's progress, and what the revision says after the decision.
+  RecoveryView progress() const;
+
   Coordinator& coordinator() { return coordinator_; }
 
  private:

@@ -59,7 +59,8 @@ Status move_files_aside(const FilePath& directory, ControlLog& log) {
   }
   log.mark(CoverageMark::GenerationEntered);
   log.log(LogLevel::Warning,
-          "`parley recover` has replaced this node's data, which is kept in " + aside.string());
+          "joining the store that `parley recover` has resumed; this node's earlier files are in " +
+              aside.string());
   // Writing the notice also syncs the folder, and with it the moves.
   return (aside / "README").replace(view_of(earlier_generation_notice));
 }

@@ -61,14 +61,19 @@ struct RecoveryView {
   std::vector<std::string> actions{};
   std::vector<std::string> losses{};
   std::uint64_t digest = 0;  ///< Of what the operator confirms.
-  /// The recovered objects serve once the cluster has reached this version of its revision.
+  /// Versions of the cluster's revision: the one that the decision creates, and the one from which
+  /// the recovered objects serve.
+  std::uint64_t decided_version = 0;
   std::uint64_t serving_version = 0;
-  std::string detail{};   ///< What the recovery is doing.
-  std::string failure{};  ///< Why it was abandoned.
+  std::vector<std::string> survivors{};
+  std::vector<std::string> returning{};  ///< These nodes have yet to become members again.
+  std::string detail{};                  ///< What the recovery is doing.
+  std::string failure{};                 ///< Why it was abandoned.
 };
 
 auto fields_of(revision::MaybeConst<RecoveryView> auto& v) {
-  return std::tie(v.copies, v.actions, v.losses, v.digest, v.serving_version, v.detail, v.failure);
+  return std::tie(v.copies, v.actions, v.losses, v.digest, v.decided_version, v.serving_version,
+                  v.survivors, v.returning, v.detail, v.failure);
 }
 
 }  // namespace parley::recover

@@ -16,6 +16,7 @@ using revision::Revision;
 
 /// Absent nodes may know later versions, which the recovered revision must still outrank.
 constexpr std::uint64_t versions_per_generation = std::uint64_t{1} << 32;
+constexpr const char* undo_advice = "; see \"Undo a recovery\" in docs/runbooks/backup-restore.md";
 constexpr const char* salvage_advice =
     "; see \"Salvage a stopped node\" in docs/runbooks/backup-restore.md";
 
@@ -46,8 +47,7 @@ class RecoveryPlanner {
     for (const ObjectEntry& object : wanted_.deployment.objects) {
       if (Status planned = plan_object(object); !planned) return planned.error();
     }
-    if (plan_.saves.empty())
-      return refusal(std::string{"no node that answers has a copy of any object"} + salvage_advice);
+    if (plan_.saves.empty()) return refusal(why_no_copy());
     for (const ProgramEntry& program : wanted_.deployment.programs) {
       create(program.name);
       view_.losses.push_back("Program " + program.name + " starts again from its initial state.");
@@ -67,6 +67,15 @@ class RecoveryPlanner {
     return {ErrorCode::Configuration, "nothing was changed, because " + why};
   }
 
+  std::string why_no_copy() const {
+    const std::string why = "no node that answers has a usable copy of any object";
+    if (!facts_.foreign.empty()) {
+      return why + ". " + current_.names_of(facts_.foreign) +
+             " has another history; see \"Two histories\" in docs/operating/histories.md";
+    }
+    return why + (current_.recovery ? undo_advice : salvage_advice);
+  }
+
   Status check_cluster() const {
     if (wanted_.deployment.removed().contains(facts_.coordinator))
       return refusal("this node is leaving the cluster; run the command at another one");
@@ -77,7 +86,7 @@ class RecoveryPlanner {
     if (current_.step() != nullptr && current_.step()->kind == revision::StepKind::Restore) {
       return refusal("an earlier recovery is waiting for " +
                      current_.names_of(current_.step()->nodes) +
-                     ". If that node is lost, salvage a folder before-recovery.N" + salvage_advice);
+                     ". That node may have lost its copy" + undo_advice);
     }
     const auto is_served = [&](const ObjectEntry& object) {
       return base_name(object.name) != object.name ||
@@ -243,15 +252,8 @@ class RecoveryPlanner {
           PrincipalSet{each.founders.empty() ? PrincipalId{} : each.founders.front()};
       if (!missing.empty()) next_.recovery->returning[each.first_id()] = missing;
     }
-    view_.actions.emplace_back(
-        "Every node keeps its present files in a folder before-recovery.N of its directory, and "
-        "becomes a member again as soon as it runs.");
-    if (const PrincipalSet silent = next_.excused - facts_.foreign; !silent.empty()) {
-      view_.losses.push_back(
-          "There is no answer from " + next_.names_of(silent) +
-          ". If such a node still has its disk, start it instead: it may have later writes. If it "
-          "runs behind a network partition, stop it first.");
-    }
+    describe_nodes();
+    view_.decided_version = next_.version;
     view_.serving_version = next_.version + next_.steps.size();
     // Positions may still move, and the choice is made again once they cannot.
     Fingerprint sum;
@@ -259,6 +261,26 @@ class RecoveryPlanner {
     answering_.for_each([&](PrincipalId node) { sum.add(node.value); });
     for (const InstanceRecord& each : next_.instances) sum.add(each.predecessor.value);
     view_.digest = sum.value();
+  }
+
+  void describe_nodes() {
+    for (const PrincipalId node : answering_.members())
+      view_.survivors.push_back(next_.names_of({node}));
+    view_.actions.emplace_back(
+        "Every node keeps its present files in a folder before-recovery.N of its directory, and "
+        "becomes a member again as soon as it runs.");
+    if (!facts_.foreign.empty()) {
+      view_.actions.push_back("The exception is " + next_.names_of(facts_.foreign) +
+                              ", with another history. Start such a node with an empty directory.");
+    }
+    const PrincipalSet silent = next_.excused - facts_.foreign;
+    if (silent.empty()) return;
+    view_.losses.emplace_back(
+        "A `parley apply` that no survivor knows of is undone, even if it has set a password.");
+    view_.losses.push_back(
+        "There is no answer from " + next_.names_of(silent) +
+        ". If such a node still has its disk, start it instead: it may have later writes. If it "
+        "runs behind a network partition, stop it first.");
   }
 
   const Revision& current_;

@@ -3,7 +3,10 @@
 
 #include <fmt/core.h>
 
+#include "apps/control/records/record.h"
+#include "apps/control/recover/cluster_recovery.h"
 #include "apps/control/start/first_contact.h"
+#include "apps/control/start/greeter.h"
 #include "apps/control/start/node_start.h"
 #include "apps/service/coverage_mark.h"
 #include "core/kernel/recovery/history_exchange.h"
@@ -13,6 +16,8 @@ namespace {
 
 /// Every first start waits for a moment, which is not worth a line in the log.
 constexpr Duration obstacle_log_delay = 1s;
+/// Within this time, a running node redials, and a peer passes on its revision.
+constexpr Duration later_node_window = 5s;
 
 PrincipalSet foreign_peers_of(const Node& node) {
   const auto* exchange = histories::HistoryExchange::of(node);
@@ -42,15 +47,54 @@ std::uint64_t history_id_on(const Node& node, InstanceId instance) {
 
 void HistoryMonitor::prepare(Boot& boot) {
   provisional_.prepare(boot);
-  if (!boot.founding || boot.founding == Founding::Forced) return;
   const FilePath directory = environment_.directory();
+  const Result<revision::Revision> stored = latest_revision({directory});
+  is_recovered_ = stored && stored->recovery;
+  if (boot.founding && stored && recover::founds_recovered_object(*stored, environment_.self()))
+    boot.founding = Founding::Forced;
+  if (!boot.founding || boot.founding == Founding::Forced) return;
   const bool is_known = knows_cluster(directory);
   const Deployment& deployment = environment_.tables().deployment;
   if (!is_known && deployment.revision == 0)
     data_beside_ = data_beside(directory, deployment, environment_.self());
+  knows_of_growth_ = !is_known && deployment.revision == 0 &&
+                     records::Record{directory, records::Kind::GrownCluster}.exists();
   // With damaged storage, the node also tells empty peers that the cluster is not new.
-  if (!data_beside_.empty() || (is_known && boot.loss == DataLoss::Unbounded))
+  if (!data_beside_.empty() || knows_of_growth_ || (is_known && boot.loss == DataLoss::Unbounded))
     boot.founding = Founding::Forbidden;
+  may_found_ = !is_known && boot.founding != Founding::Forbidden;
+}
+
+bool HistoryMonitor::has_history() const {
+  return std::ranges::any_of(node_.tables().instances, [&](const InstanceRoute& route) {
+    const histories::ObjectHistory* const history = history_on(node_, route.id);
+    return history != nullptr && history->state().stage != histories::Stage::Empty;
+  });
+}
+
+bool HistoryMonitor::must_not_found() const {
+  return may_found_ && environment_.greeter().has_met_later_node() &&
+         environment_.tables().deployment.revision == 0 && !has_history();
+}
+
+/// A hello of an unknown node proves nothing, so it can delay a founding but never stop a store.
+void HistoryMonitor::watch_later_nodes() {
+  const records::Record marker{environment_.directory(), records::Kind::GrownCluster};
+  // The next poll repeats a write that has failed.
+  if (must_not_found() && !knows_of_growth_ && marker.write({})) {
+    knows_of_growth_ = true;
+    environment_.restart();
+  }
+  const std::uint64_t hellos = environment_.greeter().later_node_hellos();
+  if (std::exchange(later_node_hellos_, hellos) >= hellos) return;
+  const Duration now = environment_.now();
+  if (now - std::exchange(last_called_at_, now) > later_node_window) first_called_at_ = now;
+}
+
+bool HistoryMonitor::is_called_by_later_node() const {
+  return last_called_at_ - first_called_at_ > later_node_window &&
+         environment_.now() - last_called_at_ <= later_node_window &&
+         environment_.tables().deployment.revision == 0 && has_history();
 }
 
 PrincipalSet HistoryMonitor::foreign_peers() const {
@@ -75,6 +119,11 @@ bool HistoryMonitor::is_excluded(InstanceId instance) const {
 
 std::string HistoryMonitor::waiting_reason(const InstanceRoute& route) const {
   const histories::ObjectHistory& history = *history_on(node_, route.id);
+  if (knows_of_growth_) {
+    return "this node has no data, and the cluster is not new: a node that was added to it later "
+           "has called. Give this host its current bundle, and restart it. If that node is of "
+           "another cluster, start this one once with `parley run --force-founding`";
+  }
   if (history.awaits_rollout())
     return "it is new, and waits until a majority of its hosts has it too";
   if (!history.missing_witnesses().empty()) {
@@ -87,9 +136,13 @@ std::string HistoryMonitor::waiting_reason(const InstanceRoute& route) const {
     return fmt::format(
         "this node has no data, and is waiting for peers that have. The cluster is not new, "
         "because earlier data is known to {}. If no node has any left, stop all, and restore a "
-        "backup onto empty "
-        "directories; see docs/runbooks/backup-restore.md",
+        "backup onto empty directories; see docs/runbooks/backup-restore.md",
         environment_.names(history.knowing_history()));
+  }
+  if (is_recovered_) {
+    return "this node has no data, and is waiting for a node with the copy that `parley recover` "
+           "has chosen. If that is lost, see \"Undo a recovery\" in "
+           "docs/runbooks/backup-restore.md";
   }
   if (history.founding() == Founding::Forbidden) {
     std::string why = founding_forbidden_because(environment_.tables().deployment);
@@ -154,6 +207,7 @@ void HistoryMonitor::poll() {
                          " holds data of another history, so this node exchanges nothing with it");
   });
   provisional_.review(foreign | strangers_());
+  watch_later_nodes();
   const Duration now = environment_.now();
   for (const InstanceRoute& route : node_.tables().instances) {
     // The next poll repeats a write that has failed.

@@ -28,13 +28,19 @@ std::uint64_t history_id_on(const Node& node, InstanceId instance);
 
 class HistoryMonitor {
  public:
-  /// `environment` outlives the monitor.
-  /// `strangers` are the peers of other clusters that the kernel never hears.
+  /// `environment` outlives the monitor. `strangers` are the peers of other clusters that the
+  /// kernel never hears.
   HistoryMonitor(NodeEnvironment& environment, std::function<PrincipalSet()> strangers)
       : environment_(environment), strangers_(std::move(strangers)) {}
 
   /// Forbids a founding if the node has a sign that the cluster is not new.
   void prepare(Boot& boot);
+  /// Whether the node is empty and could found a cluster, although a node that was added to it
+  /// later has called. It then records that and restarts, and must hear no founder meanwhile.
+  bool must_not_found() const;
+  /// Whether such a node keeps calling, although this one has data and knows of no revision. If
+  /// this one also has a quorum, that node has another history.
+  bool is_called_by_later_node() const;
   /// The running peers that hold another history.
   PrincipalSet foreign_peers() const;
   PrincipalSet absent_founders() const { return provisional_.absent_founders(); }
@@ -54,6 +60,8 @@ class HistoryMonitor {
     bool has_obstacle = false;
   };
 
+  bool has_history() const;
+  void watch_later_nodes();
   std::string obstacle_of(const InstanceRoute& route) const;
   std::string waiting_reason(const InstanceRoute& route) const;
 
@@ -61,7 +69,13 @@ class HistoryMonitor {
   const Node& node_ = environment_.kernel();
   std::function<PrincipalSet()> strangers_;
   ProvisionalStore provisional_{environment_};
-  FilePath data_beside_;  ///< Empty unless it forbids a founding.
+  FilePath data_beside_;    ///< Empty unless it forbids a founding.
+  bool may_found_ = false;  ///< By the rule of its file.
+  bool knows_of_growth_ = false;
+  bool is_recovered_ = false;  ///< `parley recover` has begun the node's generation.
+  std::uint64_t later_node_hellos_ = 0;
+  Duration first_called_at_{};
+  Duration last_called_at_{};
   std::map<InstanceId, Logged> logged_;
   PrincipalSet logged_foreign_;
   bool is_cluster_recorded_ = false;

@@ -49,7 +49,8 @@ class Greeter {
   void set_identity(Bytes identity) { identity_ = std::move(identity); }
   bool has_identity() const { return !identity_.empty(); }
   /// Whether a node that this one does not know has claimed to run a revision. It proves nothing.
-  bool has_met_later_node() const { return has_met_later_node_; }
+  bool has_met_later_node() const { return later_node_hellos_ > 0; }
+  std::uint64_t later_node_hellos() const { return later_node_hellos_; }
   /// Whether a hello has come from a node that runs a revision. It proves nothing either.
   bool has_met_revision() const { return has_met_revision_; }
   /// Likewise, from a node without a revision whose nodes or instances differ from this one's.
@@ -90,7 +91,7 @@ class Greeter {
   Bytes extensions_;
   Bytes logs_;
   Bytes identity_;
-  mutable bool has_met_later_node_ = false;
+  mutable std::uint64_t later_node_hellos_ = 0;
   mutable bool has_met_revision_ = false;
   mutable bool has_met_other_file_ = false;
   std::unique_ptr<const Sealer> sealer_;

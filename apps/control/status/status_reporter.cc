@@ -6,6 +6,7 @@
 #include "apps/control/disk_control.h"
 #include "apps/control/health/failure_margin.h"
 #include "apps/control/node_control.h"
+#include "apps/control/recover/cluster_recovery.h"
 #include "apps/control/repair/store_checks.h"
 #include "apps/control/revision/revision_control.h"
 #include "apps/control/status/cluster_conditions.h"
@@ -144,7 +145,10 @@ void StatusReporter::add_histories(dashboard::NodeReport& report) const {
   const HistoryMonitor& histories = control_.recovery().histories();
   for (const PrincipalId peer : histories.foreign_peers().members())
     report.other_histories.push_back(name(peer));
-  for (const PrincipalId founder : histories.absent_founders().members())
+  if (histories.is_called_by_later_node() && report.conditions.empty())
+    report.other_histories.emplace_back("a node that the file does not list");
+  for (const PrincipalId founder :
+       (histories.absent_founders() - histories.foreign_peers()).members())
     report.absent_founders.push_back(name(founder));
   const Deployment& deployment = environment_.tables().deployment;
   const auto has_founders = [&](const ObjectEntry& object) {
@@ -216,7 +220,9 @@ void StatusReporter::add_quorum(const InstanceRoute& route, dashboard::InstanceV
     view.role = "suspended";
     return;
   }
-  view.available = verdict.has_quorum && health->view().available;
+  const recover::ClusterRecovery* const recovery = control_.cluster_recovery();
+  view.available = verdict.has_quorum && health->view().available &&
+                   (recovery == nullptr || !recovery->is_restoring(route.id));
   view.vacancies = vacancies_of(route.id, *health);
   view.leads = verdict.is_leader;
   if (const auto margin =

@@ -146,8 +146,7 @@ Status NodeRuntime::open_http() {
         }
         if (control_->revisions() != nullptr && request.method == "POST" &&
             request.path.starts_with("/recover/"))
-          return revision::serve_recovery(control_->cluster_recovery()->coordinator(), request,
-                                          respond);
+          return revision::serve_recovery(*control_->cluster_recovery(), request, respond);
         service_->handle_trusted(request, std::move(respond));
       });
   admin_socket_ = std::make_unique<AdminSocket>(admin_socket_path(deployment, setup_.self));

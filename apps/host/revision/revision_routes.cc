@@ -123,15 +123,15 @@ void serve_revision(RevisionControl& revisions, RevisionSource& source, NodeEnvi
                     });
 }
 
-void serve_recovery(recover::Coordinator& coordinator, const HttpRequest& request,
+void serve_recovery(recover::ClusterRecovery& recovery, const HttpRequest& request,
                     const HttpListener::Respond& respond) {
-  if (request.path == "/recover/progress") return respond(encoded_response(coordinator.progress()));
+  if (request.path == "/recover/progress") return respond(encoded_response(recovery.progress()));
   std::optional<std::uint64_t> confirmed;
   if (request.path == "/recover/begin") {
     const std::string& body = request.body;
     std::from_chars(body.data(), body.data() + body.size(), confirmed.emplace());
   }
-  coordinator.request(confirmed, [respond](const Result<recover::RecoveryView>& view) {
+  recovery.coordinator().request(confirmed, [respond](const Result<recover::RecoveryView>& view) {
     respond(change_response<recover::RecoveryView>(view));
   });
 }

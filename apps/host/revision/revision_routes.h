@@ -3,7 +3,7 @@
 // Serves the routes of change_view.h.
 #pragma once
 
-#include "apps/control/recover/coordinator.h"
+#include "apps/control/recover/cluster_recovery.h"
 #include "apps/host/http/http_listener.h"
 #include "apps/host/revision/revision_source.h"
 
@@ -13,7 +13,7 @@ void serve_revision(RevisionControl& revisions, RevisionSource& source, NodeEnvi
                     const HttpRequest& request, const HttpListener::Respond& respond);
 
 /// The routes below /recover, for `parley recover`.
-void serve_recovery(recover::Coordinator& coordinator, const HttpRequest& request,
+void serve_recovery(recover::ClusterRecovery& recovery, const HttpRequest& request,
                     const HttpListener::Respond& respond);
 
 }  // namespace parley::revision

@@ -7,6 +7,7 @@
 #include "apps/assembly/plugin_uses.h"
 #include "apps/assembly/reload_rules.h"
 #include "apps/host/deployment/text_file.h"
+#include "apps/host/keys/key_plan.h"
 #include "apps/host/keys/secrets.h"
 #include "apps/host/node/host_log.h"
 #include "apps/host/revision/founding_key.h"
@@ -75,13 +76,16 @@ PrincipalSet nodes_in(const Revision& revision, const std::vector<FilePath>& dir
   return nodes;
 }
 
-/// Whether no other machine has to agree to new keys.
-bool has_all_nodes_here(const Revision& revision, const std::filesystem::path& data_dir) {
-  const PrincipalSet nodes = revision.nodes_in(revision::NodeStage::Joined) - revision.excused;
-  return std::ranges::all_of(nodes.members(), [&](PrincipalId node) {
-    std::error_code ignored;
-    return std::filesystem::is_directory(data_dir / revision.nodes[node.value].name, ignored);
-  });
+/// Whether no other machine has to agree to new keys. A node that is down may have lost its
+/// directory, so its keys show where it belongs.
+bool has_all_nodes_here(const Revision& revision, const std::filesystem::path& data_dir,
+                        const std::filesystem::path& keys) {
+  return std::ranges::all_of(
+      revision.nodes_in(revision::NodeStage::Joined).members(), [&](PrincipalId node) {
+        std::error_code ignored;
+        const std::filesystem::path& folder = revision.excused.contains(node) ? keys : data_dir;
+        return std::filesystem::is_directory(folder / revision.nodes[node.value].name, ignored);
+      });
 }
 
 Status check_transition(const OpenedDeployment& from, const OpenedDeployment& to,
@@ -535,8 +539,9 @@ Status RunningDeployment::check_plan(const Revision& current, revision::ChangePl
   }
   if (Status fits = check_transition(*during, *after, nodes); !fits) return fits;
   if (Status fits = check_ado_handovers(plan.next, during->deployment); !fits) return fits;
-  return will_apply && has_all_nodes_here(plan.next, data_dir_) ? make_missing_keys(*during)
-                                                                : Status{};
+  const bool makes_keys =
+      will_apply && has_all_nodes_here(plan.next, data_dir_, keys_directory(during->deployment));
+  return makes_keys ? make_missing_keys(*during) : Status{};
 }
 
 }  // namespace parley

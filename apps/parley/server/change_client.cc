@@ -132,6 +132,7 @@ Result<ChangeView> ChangeClient::follow(ChangeView change, Duration timeout) {
     for (std::uint64_t i = change.steps_done; i < view->steps_done; ++i) {
       fmt::print(stderr, "[{}/{}] done: {}\n", i + 1, view->steps.size(), view->steps[i]);
       printed = answered;
+      detail.clear();
     }
     change = std::move(*view);
     if (change.is_settled) break;

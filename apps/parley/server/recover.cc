@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstdio>
 #include <iostream>
@@ -37,31 +37,51 @@ void print_recovery_plan(const recover::RecoveryView& plan) {
   fmt::print("\n");
 }
 
+int report_recovered(const std::vector<std::string>& absent) {
+  fmt::print("The recovery has finished, and the store serves.\n");
+  if (absent.empty()) return exit_code::ok;
+  fmt::print(
+      "It keeps too few copies until these nodes are members again: {}.\n"
+      "Start them while a recovered node runs, because their old disks could serve the old "
+      "store.\n",
+      fmt::join(absent, ", "));
+  return exit_code::ok;
+}
+
+int report_abandoned(const std::string& why) {
+  return fail(exit_code::check_failed,
+              "the recovery was abandoned, and no data was changed: " + why +
+                  ". Repeat the command, or restart the nodes that it has stopped");
+}
+
 /// The node restarts on the way, and answers nothing for a while.
 int follow_recovery(ChangeClient& client, const recover::RecoveryView& plan) {
   using Clock = std::chrono::steady_clock;
+  constexpr Duration patience = 60s;
   Clock::time_point answered = Clock::now();
   Clock::time_point changed = answered;
   std::string detail;
   std::string printed;
-  for (; Clock::now() - answered < 60s; std::this_thread::sleep_for(100ms)) {
+  for (; Clock::now() - answered < patience; std::this_thread::sleep_for(100ms)) {
+    // In this order, a restart between the two answers cannot look like a lost decision.
     const Result<recover::RecoveryView> own = client.recovery("progress");
     const Result<revision::ChangeView> change = own ? client.current() : own.error();
     if (!change) continue;
     answered = Clock::now();
-    if (change->version >= plan.serving_version) {
-      fmt::print(
-          "The recovery has finished. `parley status` says healthy once all members are back.\n");
-      return exit_code::ok;
+    if (!own->failure.empty()) return report_abandoned(own->failure);
+    const bool has_restarted = own->digest != plan.digest;
+    if (has_restarted && change->version < plan.decided_version)
+      return report_abandoned("the node has restarted");
+    std::string now = own->detail.empty() ? change->detail : own->detail;
+    if (has_restarted && change->version >= plan.serving_version) {
+      // Until the other survivors have copies, the loss of one disk would undo the recovery.
+      const auto awaited = std::ranges::find_first_of(plan.survivors, own->returning);
+      if (awaited == plan.survivors.end()) return report_recovered(own->returning);
+      now = "the store serves, and is copying its data to " + *awaited;
+      if (now == detail && answered - changed > patience) return report_recovered(own->returning);
     }
-    if (!own->failure.empty()) {
-      return fail(exit_code::check_failed,
-                  "the recovery was abandoned, and no data was changed: " + own->failure +
-                      ". Repeat the command, or restart the nodes that it has stopped");
-    }
-    const std::string& now = own->detail.empty() ? change->detail : own->detail;
     if (std::exchange(detail, now) != now) changed = answered;
-    if (!detail.empty() && answered - changed > 2s && std::exchange(printed, detail) != detail)
+    if (!detail.empty() && answered - changed > 5s && std::exchange(printed, detail) != detail)
       fmt::print(stderr, "{}\n", printable(detail));
   }
   return fail(exit_code::undecided,
@@ -103,9 +123,9 @@ void add_recover(CLI::App& app, Action& action) {
       "recover", "Resume a cluster that has lost its majority, from the best surviving copy");
   verb->footer(
       "Example:\n  parley recover configs/kv.toml\n\n"
-      "Start every node that still has its data, and run this on the host of one of them. It "
-      "shows\n"
-      "what may be lost, and asks before it changes anything.\n"
+      "Start every node that still has its data, and run this on the host of one of them.\n"
+      "It shows what may be lost, and asks before it changes anything. Once you have\n"
+      "confirmed, the recovery continues even if you interrupt the command.\n"
       "Exit status: 0 recovered, 1 abandoned, 3 not seen to finish, 69 no node answered,\n"
       "78 refused or not confirmed.");
   auto options = std::make_shared<RecoverOptions>();
