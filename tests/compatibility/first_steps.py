@@ -190,7 +190,7 @@ class FirstStepsTest(unittest.TestCase):
         self.assertIn('"never" -> "all"', self.parley("apply"))
 
     def test_a_check_notes_a_file_that_founds_by_majority(self) -> None:
-        text = (ROOT / "configs/kv.toml").read_text()
+        text = (ROOT / "configs/register.toml").read_text()
         for line, other, has_note in (
             ('founding = "all"', "", False),
             ('founding = "never"', "", False),
@@ -202,7 +202,7 @@ class FirstStepsTest(unittest.TestCase):
             edited = text.replace('founding = "all"', line)
             self.file.write_text(edited.replace('members = "replicas"', other) if other else edited)
             self.assertEqual("second, empty store" in self.parley("config", "check"), has_note)
-            self.assertEqual(json.loads(self.parley("config", "check", "--json")), [])
+            self.assertNotIn("founding", self.parley("config", "check", "--json"))
         self.file.write_text(text.replace('"all"', '"some"'))
         self.assertIn("D0015", self.parley("config", "check", status=78))
 

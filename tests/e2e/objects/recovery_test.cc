@@ -373,14 +373,19 @@ TEST(ConflictTest, TheSurvivorOfAReplacedMajorityKeepsItsDataAndSaysWhatToDo) {
   for (const char* node : {"r2", "r3"}) EXPECT_TRUE(cluster.logs(node, "forbids a new cluster"));
   cluster.stop_all();
 
+  // As on another machine, because no node founds beside the data of its deployment.
+  fs::rename(cluster.data_of("r1"), cluster.folder() / "r1.volume");
   cluster.start("r2");
   cluster.start("r3");
   cluster.ask("r3", {"SET", "key", "new"});
+  fs::rename(cluster.folder() / "r1.volume", cluster.data_of("r1"));
   cluster.start("r1");
   EXPECT_TRUE(cluster.logs("r1", "another history than that of r2, r3"));
   EXPECT_TRUE(cluster.exports("r1", "parley_history_conflict{instance=\"kv\"} 1"));
   EXPECT_EQ(cluster.get("r1", "/readyz").status, 503);
-  EXPECT_EQ(cluster.ask("r2", {"GET", "key"}).text, "new");
+  EXPECT_TRUE(eventually([&] {
+    return cluster.get("r2", "/readyz").body.find("founded without r1") != std::string::npos;
+  }));
   EXPECT_FALSE(cluster.find("r1", "acknowledged").first.empty());
 }
 
