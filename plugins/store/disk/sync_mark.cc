@@ -3,7 +3,6 @@
 
 #include <algorithm>
 #include <array>
-#include <chrono>
 
 #include "core/base/codec.h"
 #include "plugins/store/disk/checksum.h"

@@ -10,7 +10,8 @@ from pathlib import Path
 from facts import Json, Undescribed, find, initializer, items, literal, source
 
 SCHEMA = "apps/host/deployment/core_schema.cc"
-SCOPES = "apps/host/revision/settings.cc"
+DEFINITIONS = "apps/host/revision/settings.cc"
+SCOPES = "apps/control/revision/node_settings.cc"
 RELOAD_RULES = "apps/assembly/reload_rules.cc"
 
 OPERATORS: dict[type, Callable[[int, int], int]] = {
@@ -86,7 +87,7 @@ class Changes:
 
     def __init__(self, tables: dict[str, list[Key]]) -> None:
         text = source(SCOPES)
-        self.definitions = {literal(each) for each in initializer(text, "definition_tables")}
+        self.definitions = set(map(literal, initializer(source(DEFINITIONS), "definition_tables")))
         self.scopes = {literal(name): scope.removeprefix("SettingScope::")
                        for name, scope in map(items, initializer(text, "setting_scopes"))}
         # A running node refuses these keys, some only under the condition in parentheses.
