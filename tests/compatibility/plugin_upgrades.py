@@ -301,6 +301,14 @@ class UpgradeTest(CounterTest):
         hosts.kill(1)
         hosts.install_meter([1], "-DFACTOR=2")
         kept = hosts.home(1) / "data/r1/plugins.kept"
+        verify = [str(BUILD / "bin/parley"), "store", "verify", str(kept.parent)]
+        self.assertNotIn(b"damaged\n", subprocess.run(verify, capture_output=True).stdout)
+        for record in kept.iterdir():
+            intact = record.read_bytes()
+            record.write_bytes(intact[:-1])
+            report = subprocess.run(verify, capture_output=True, text=True).stdout
+            self.assertIn(f"{record.name}: damaged", report)
+            record.write_bytes(intact)
         for record in [kept / "versions", *kept.glob("*.pin")]:
             intact = record.read_bytes()
             record.write_bytes(intact[:-1])
