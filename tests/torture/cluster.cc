@@ -348,6 +348,16 @@ void Cluster::expect_disk_failure(std::size_t node) {
   }
 }
 
+void Cluster::expect_wait_for_space(std::size_t node) {
+  if (nodes_[node].retired) return;
+  for (int waited = 0; waited < failure_patience_ms; waited += failure_interval_ms) {
+    if (const std::optional<int> status = nodes_[node].process.wait(failure_interval_ms))
+      return note("with a full disk, " + describe(node, {false, status}));
+    if (log_of_life(node).find("waiting for disk space") != std::string::npos) return;
+  }
+  note(nodes_[node].name + ": the node did not say that it waits for disk space");
+}
+
 void Cluster::look_after() {
   for (std::size_t i = 0; i < size(); ++i) {
     const std::optional<int> status = nodes_[i].process.poll();

@@ -57,6 +57,8 @@ class Cluster {
   void resume(std::size_t node);
   /// Waits for an exit with 74 that says why in one message, and notes anything else.
   void expect_disk_failure(std::size_t node);
+  /// Notes a node that exits, or does not say that it waits for disk space.
+  void expect_wait_for_space(std::size_t node);
   /// Notes nodes that ended by themselves, and starts them again.
   void look_after();
 

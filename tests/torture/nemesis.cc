@@ -241,18 +241,11 @@ Nemesis::Fault Nemesis::disk() {
   const std::size_t node = prng_.below(cluster_.size());
   const std::uint64_t at = 1 + prng_.below(20);
   const std::uint64_t form = prng_.below(3);
-  const std::string faults = form == 0   ? "disk_size = 1\n"
-                             : form == 1 ? fmt::format("short_write_at = {}\n", at)
-                                         : fmt::format("sync_fails_at = {}\n", at);
-  const char* names[] = {"full disk", "short write", "failed sync"};
-  return {names[form],
+  if (form == 0) return simulated_full_disk(node);
+  const std::string faults =
+      fmt::format("{} = {}\n", form == 1 ? "short_write_at" : "sync_fails_at", at);
+  return {form == 1 ? "short write" : "failed sync",
           [this, node, faults] {
-            // A node that is still starting waits for space, and does not exit.
-            if (cluster_.running(node)) {
-              const Cluster::Readiness found = cluster_.await_ready(node, *stopping_);
-              if (*stopping_) return;
-              if (!found.ready) return cluster_.note(cluster_.describe(node, found));
-            }
             cluster_.set_store_faults(node, faults);
             cluster_.expect_disk_failure(node);
           },
@@ -260,6 +253,23 @@ Nemesis::Fault Nemesis::disk() {
             cluster_.set_store_faults(node, "");
             if (!cluster_.running(node)) cluster_.start(node);
           }};
+}
+
+Nemesis::Fault Nemesis::simulated_full_disk(std::size_t node) {
+  return {.name = "full disk",
+          .apply =
+              [this, node] {
+                cluster_.set_store_faults(node, "disk_size = 1\n");
+                cluster_.expect_wait_for_space(node);
+              },
+          .heal =
+              [this, node] {
+                // The node watches the real disk, so it would try again only after a minute.
+                cluster_.kill(node);
+                cluster_.set_store_faults(node, "");
+                cluster_.start(node);
+              },
+          .survived = storage_.possible()};
 }
 
 Nemesis::Fault Nemesis::small_disk() {

@@ -71,6 +71,7 @@ class Nemesis {
   Fault pause();
   Fault partition();
   Fault disk();
+  Fault simulated_full_disk(std::size_t node);
   Fault small_disk();
   Fault slow_disk();
   Fault clock();
