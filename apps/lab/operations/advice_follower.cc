@@ -31,7 +31,8 @@ class AdviceFollower final : public Workload {
       });
     } else if (says(message, "copy the current file")) {
       run_.hosts.schedule(1s + draw_up_to(prng_, 2s), [this, node] { restart_waiting(node); });
-    } else if (says(message, "copy the folder")) {
+    } else if (says(message, "copy the folder") ||
+               (says(message, "with the wrong build") && run_.storage.losses().contains(node))) {
       later(node, [this, node, message] {
         copy_kept_plugins(node, message);
         run_.nodes.stop(node, true);
