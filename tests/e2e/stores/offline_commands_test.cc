@@ -153,7 +153,7 @@ TEST_P(DamagedDirectoryTest, SalvageIncludesTheLastAcknowledgedWrite) {
   ASSERT_NO_FATAL_FAILURE(restore(cluster_, fresh));
   EXPECT_EQ(fresh.ask("r1", "GET second"), "late-value");
   // The record of the last entry was written before that entry was committed.
-  EXPECT_THAT(salvaged.output, HasSubstr("not known to be committed"));
+  EXPECT_THAT(salvaged.output, HasSubstr("did not know to be committed"));
   EXPECT_THAT(salvage(cluster_, node_, "--committed-only").output, HasSubstr("It leaves out"));
 }
 
