@@ -241,7 +241,10 @@ class ChangeTest(HostsTest):
         hosts.kill(3)
         for file in hosts.home(0).glob("data/r0/revision*"):
             file.unlink()
-        self.assertIn("revision is missing", hosts.parley(0, "run", "--node", "r0", status=74))
+        hosts.start(0)
+        wait_until("r0 waits for a revision", lambda: "has lost both copies" in hosts.log(0))
+        hosts.start(1, 3)
+        hosts.expect(0, "GET first", "1")
 
     def test_one_process_runs_and_exports_the_nodes_of_its_revision(self) -> None:
         hosts = self.hosts
@@ -303,8 +306,17 @@ class ChangeTest(HostsTest):
         hosts.kill(0)
         shutil.move(hosts.home(0) / "data", hosts.home(0) / "old")
         hosts.restart(1, 2, wipes=True)
-        hosts.expect(1, "SET first 2", "OK")
-        wait_until("r2 notes its history", (hosts.home(2) / "data/r2/histories").exists)
+        hosts.start(0)
+        hosts.expect(0, "SET first 2", "OK")
+
+        def is_final() -> bool:
+            words = [str(BUILD / "bin/parley"), "status", "kv.toml"]
+            done = subprocess.run(words, cwd=hosts.home(1), capture_output=True)
+            return done.returncode == 0 and b"provisional" not in done.stdout
+
+        wait_until("all nodes know that r0 has joined", is_final)
+        hosts.kill(0)
+        shutil.rmtree(hosts.home(0) / "data")
         shutil.move(hosts.home(0) / "old", hosts.home(0) / "data")
         hosts.start(0)
         wait_until("r1 meets r0", lambda: "different clusters" in hosts.log(1))
