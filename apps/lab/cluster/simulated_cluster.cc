@@ -207,6 +207,10 @@ std::optional<PrincipalId> SimulatedCluster::link(PrincipalId from, PrincipalId 
   if (acceptor.process == nullptr || acceptor.refused.contains(from)) return std::nullopt;
   const PrincipalId dialler = endpoint(from).self();
   if (acceptor.greeted_by.contains(from) || from == to) return dialler;
+  // Release 0.4.0, which lacks that key, also drew no conclusion from the call of a later node.
+  if (machine(to).ignores_founding_key && machine(to).has_first_keys &&
+      dialler.value >= control(to).environment().tables().deployment.principals.size())
+    return std::nullopt;
   const Result<Greetings> greetings = exchange_hellos(endpoint(from), endpoint(to), to);
   (greetings ? acceptor.greeted_by : acceptor.refused).insert(from);
   if (!greetings) {

@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/code/kept_plugins.h"
 #include "apps/control/repair/divergence_guard.h"
+#include "apps/control/revision/cluster_identity.h"
 #include "apps/control/start/first_contact.h"
+#include "apps/control/start/greeter.h"
 #include "apps/lab/run/workloads.h"
 #include "core/kernel/log_entry.h"
 
@@ -29,6 +31,8 @@ class AdviceFollower final : public Workload {
         count(node, "restarted");
         run_.nodes.stop(node, true);
       });
+    } else if (says(message, "give all nodes the same file")) {
+      later(node, [this, node] { restart_founder(node); });
     } else if (says(message, "copy the current file")) {
       run_.hosts.schedule(1s + draw_up_to(prng_, 2s), [this, node] { restart_waiting(node); });
     } else if (says(message, "copy the folder") ||
@@ -82,6 +86,23 @@ class AdviceFollower final : public Workload {
       move_data_away(node, message);
     }
     run_.nodes.start(node);
+  }
+
+  /// A founding needs all founders, and one that still runs a wrong file keeps the others waiting.
+  void restart_founder(PrincipalId node) {
+    const auto knows_history = [&](PrincipalId each) {
+      return !revision::read_history_ids(run_.nodes.machine(each).directory()).empty();
+    };
+    const auto runs_first_file = [&](const Tables& tables) {
+      return instances_digest(tables) == instances_digest(run_.tables) &&
+             tables.deployment.principals.size() == run_.tables.deployment.principals.size();
+    };
+    if (node.value >= run_.tables.deployment.principals.size() ||
+        runs_first_file(run_.world.kernel(node)->tables()) ||
+        std::ranges::any_of(run_.nodes.running(), knows_history))
+      return;
+    count(node, "restarted");
+    run_.nodes.stop(node, true);
   }
 
   /// The hosts get the current file when a change has finished.

@@ -55,12 +55,17 @@ bool votes_unnoticed(const RunContext& run, PrincipalId node, const DiskLoss& lo
          ((members | entry.clients) & loss.witnesses & loss.in_reach).empty();
 }
 
-/// Whether the node has taken the damage to a synced append for a torn write.
-bool has_dismissed_synced_append(const RunContext& run, PrincipalId node, const DiskLoss& loss) {
+/// Whether the node has taken the damage to a synced append for a torn write. Under a backend that
+/// cannot recover, it also does so once all members have answered, and none knows of the append.
+bool has_dismissed_synced_append(const RunContext& run, PrincipalId node, const DiskLoss& loss,
+                                 const InstanceRoute& object) {
   const Node* const kernel = run.world.kernel(node);
-  return loss.found == DataLoss::LastAppend && loss.redundancy == Redundancy::Exceeded &&
-         kernel != nullptr && kernel->recovery_guard() != nullptr &&
-         kernel->recovery_guard()->has_dismissed_torn_append();
+  if (loss.found != DataLoss::LastAppend || loss.redundancy != Redundancy::Exceeded ||
+      kernel == nullptr || kernel->recovery_guard() == nullptr)
+    return false;
+  return kernel->recovery_guard()->has_dismissed_torn_append() ||
+         (object.on_data_loss == OnDataLoss::Refuse && loss.witnesses.empty() &&
+          run.votes(node, object.id));
 }
 
 /// A rebuild needs a majority without its node, and so does the recovery of another member.
@@ -117,7 +122,7 @@ std::optional<Excuse> find_excuse(const RunContext& run) {
         return std::nullopt;
       if (votes_unnoticed(run, node, loss, object))
         return Excuse{"no node in reach could know of a loss", true};
-      if (has_dismissed_synced_append(run, node, loss))
+      if (has_dismissed_synced_append(run, node, loss, object))
         return Excuse{"a synced append was damaged before its sync mark was durable", true};
       if (loss.found == DataLoss::LastAppend && loss.redundancy == Redundancy::Exceeded &&
           ++last_appends >= majority(members))

@@ -23,6 +23,7 @@ struct KnownFault {
   std::uint32_t every_ticks = 6'000;
   std::string paxos_mutation{};  ///< In place of `mutation`: one of multi_paxos.
   ServiceMutation service_mutation = ServiceMutation::None;  ///< Likewise.
+  std::uint32_t first_tick = 0;  ///< Earlier faults would keep the cluster from getting that far.
 };
 
 constexpr std::uint32_t seldom = 1'000'000;  // Most faults then come at the steps of a change.
@@ -102,18 +103,20 @@ std::vector<KnownFault> faults_of_defaults() {
   using enum FaultClass;
   const std::string store = "apply/multi_paxos";
   return {
-      {"empty_majority_serves",
-       {store},
-       {BeyondMinority},
-       "^one_store_serves",
-       {"keeps 0 of", "keeps 0 of"},
-       OperatorMutation::FoundsByMajority},
-      {"reinstalled_minority_splits",
-       {store, "apply/five_members"},
-       {BeyondMinority},
-       "^one_store_serves",
-       {"is applied", "first bundle", "first bundle"},
-       OperatorMutation::FoundsByMajority},
+      {.name = "empty_majority_serves",
+       .deployments = {store},
+       .faults = {BeyondMinority},
+       .violation = "^one_store_serves",
+       .events = {"keeps 0 of", "keeps 0 of"},
+       .mutation = OperatorMutation::FoundsByMajority,
+       .first_tick = 1'000},
+      {.name = "reinstalled_minority_splits",
+       .deployments = {store, "apply/five_members"},
+       .faults = {BeyondMinority},
+       .violation = "^one_store_serves",
+       .events = {"is applied", "first bundle", "first bundle"},
+       .mutation = OperatorMutation::FoundsByMajority,
+       .first_tick = 7'000},
       {"torn_append_and_dead_machine",
        {store},
        {FailedMinority},
@@ -172,8 +175,10 @@ TEST_P(KnownFaultTest, IsFound) {
   Plan plan{.hurt_ticks = 10'000, .progress_ticks = 30'000, .swarm = false};
   plan.workloads = {{.asking = Asking::Call, .object = "kv", .methods = {}, .clients = 2}};
   for (const FaultClass each : fault.faults)
-    plan.faults.push_back(
-        {.fault = each, .every_ticks = fault.every_ticks, .lasts_ticks = {10, 3'000}});
+    plan.faults.push_back({.fault = each,
+                           .ticks = {fault.first_tick, 0},
+                           .every_ticks = fault.every_ticks,
+                           .lasts_ticks = {10, 3'000}});
   ASSERT_TRUE(lab.simulator->check(plan).ok());
   std::uint64_t seed = 1;
   while (seed <= seeds_max && !shows(lab.simulator->run(plan, seed), fault)) ++seed;
