@@ -61,8 +61,11 @@ void ClusterFaults::cut_power(FaultClass fault, Duration length) {
   if (run_.world.now() < next_power_cut_) return;
   next_power_cut_ = run_.world.now() + draw_up_to(prng_, 600ms);
   ++injected_[fault];
-  // Hosts often lose their volumes together, and one script reinstalls them all.
+  // Hosts often lose their volumes together, and one script reinstalls them all. They are then back
+  // long before the others, which have their data to load.
   const bool loses_volumes = fault == FaultClass::BeyondMinority && prng_.below(3) == 0;
+  const Duration loading = loses_volumes ? draw_up_to(prng_, 3s) : Duration{};
+  next_power_cut_ += loading;
   const bool reinstalls = fault == FaultClass::BeyondMinority && prng_.below(2) == 0;
   for (const PrincipalId node : run_.nodes.running()) {
     if (fault == FaultClass::BeyondMinority && prng_.below(4) == 0) continue;
@@ -75,7 +78,9 @@ void ClusterFaults::cut_power(FaultClass fault, Duration length) {
     }
     if (const FaultClass damage = damages.at(prng_.below(damages.size())); run_.plan.has(damage))
       run_.storage.inject(damage, node, prng_);
-    end_after(fault, draw_up_to(prng_, length), [this, node] { run_.nodes.release(node); });
+    const bool is_empty = run_.world.disk(node).synced() == 0;
+    end_after(fault, draw_up_to(prng_, length) + (is_empty ? Duration{} : loading),
+              [this, node] { run_.nodes.release(node); });
   }
 }
 

@@ -56,7 +56,8 @@ bool votes_unnoticed(const RunContext& run, PrincipalId node, const DiskLoss& lo
 }
 
 /// Whether the node has taken the damage to a synced append for a torn write. Under a backend that
-/// cannot recover, it also does so once all members have answered, and none knows of the append.
+/// cannot recover, it also does so once all members have answered. That is wrong only if the member
+/// that has acted on the append has lost its data too.
 bool has_dismissed_synced_append(const RunContext& run, PrincipalId node, const DiskLoss& loss,
                                  const InstanceRoute& object) {
   const Node* const kernel = run.world.kernel(node);
@@ -65,7 +66,7 @@ bool has_dismissed_synced_append(const RunContext& run, PrincipalId node, const 
     return false;
   return kernel->recovery_guard()->has_dismissed_torn_append() ||
          (object.on_data_loss == OnDataLoss::Refuse && loss.witnesses.empty() &&
-          run.votes(node, object.id));
+          run.storage.ever_damaged().size() > 1 && run.votes(node, object.id));
 }
 
 /// A rebuild needs a majority without its node, and so does the recovery of another member.
