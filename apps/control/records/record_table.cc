@@ -287,7 +287,7 @@ std::optional<std::string> key_in(const Row& row, std::string_view name) {
   if (name.size() <= prefix.size() + suffix.size() || !name.starts_with(prefix) ||
       !name.ends_with(suffix))
     return std::nullopt;
-  const std::string key{name.substr(prefix.size(), name.size() - prefix.size() - suffix.size())};
+  std::string key{name.substr(prefix.size(), name.size() - prefix.size() - suffix.size())};
   const bool is_number = key.find_first_not_of("0123456789") == std::string::npos;
   if (key.find('/') != std::string::npos ||
       ((key_name == "N" || key_name == "INSTANCE") && !is_number))

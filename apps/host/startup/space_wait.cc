@@ -44,7 +44,8 @@ bool is_lack_of_disk_space(const Error& error) {
 
 void await_disk_space(const OpenedDeployment& own, const std::vector<PrincipalId>& nodes,
                       const Error& cause) {
-  const std::string reason = StorageActivity{.awaited = awaited_disk_space.data()}.waiting_reason();
+  const std::string awaited{awaited_disk_space};
+  const std::string reason = StorageActivity{.awaited = awaited.c_str()}.waiting_reason();
   EventLoop loop;
   std::list<HttpListener> listeners;
   for (const PrincipalId node : nodes) {

@@ -61,12 +61,12 @@ void ClusterFaults::cut_power(FaultClass fault, Duration length) {
   if (run_.world.now() < next_power_cut_) return;
   next_power_cut_ = run_.world.now() + draw_up_to(prng_, 600ms);
   ++injected_[fault];
-  // Hosts often lose their volumes together, and one script reinstalls them all. They are then back
-  // long before the others, which have their data to load.
-  const bool loses_volumes = fault == FaultClass::BeyondMinority && prng_.below(3) == 0;
+  // In a third of the runs, hosts lose their volumes together, and one script reinstalls them all.
+  // They are then back long before the others, which have their data to load.
+  const bool loses_volumes = fault == FaultClass::BeyondMinority && run_.seed % 3 == 0;
   const Duration loading = loses_volumes ? draw_up_to(prng_, 3s) : Duration{};
   next_power_cut_ += loading;
-  const bool reinstalls = fault == FaultClass::BeyondMinority && prng_.below(2) == 0;
+  const bool reinstalls = loses_volumes && prng_.below(2) == 0;
   for (const PrincipalId node : run_.nodes.running()) {
     if (fault == FaultClass::BeyondMinority && prng_.below(4) == 0) continue;
     run_.nodes.hold(node, true);

@@ -112,9 +112,9 @@ class FailedMinority final : public Workload {
     const auto recovers = [](const InstanceRoute& object) {
       return object.on_data_loss == OnDataLoss::Recover;
     };
-    if (trouble == LostDisk && !(std::ranges::all_of(run_.objects(), recovers) &&
-                                 run_.storage.without(node) == Redundancy::Enough &&
-                                 run_.storage.inject(FaultClass::Wiped, node, prng_)))
+    if (trouble == LostDisk && (!std::ranges::all_of(run_.objects(), recovers) ||
+                                run_.storage.without(node) != Redundancy::Enough ||
+                                !run_.storage.inject(FaultClass::Wiped, node, prng_)))
       trouble = Off;
     run_.narrate(node, std::string{"fault: "} + texts.at(trouble));
     troubles_[node] = trouble;

@@ -221,25 +221,25 @@ bool HandoverObject::cancel(const HandoverMethod& method) {
 
 /// The first part is a snapshot with the sessions, which filter the duplicates in the tail. A later
 /// cursor is one byte followed by the wrapped object's. A part that is too large is left empty.
-bool HandoverObject::write_base_part(const SessionObject& base, ByteView at, std::uint64_t size,
+bool HandoverObject::write_base_part(const SessionObject& base, ByteView cursor, std::uint64_t size,
                                      Bytes& data, HandoverMutation mutation) {
   const auto* const divisible = dynamic_cast<const DivisibleObject*>(&base.inner());
-  Bytes cursor;
+  Bytes next;
   Bytes content;
   bool has_more = divisible != nullptr;
-  if (at.empty()) {
+  if (cursor.empty()) {
     SessionObject core{base};
     if (divisible != nullptr) core.inner_ = divisible->clone_without_parts();
     if (mutation == HandoverMutation::CopiesAnExport) core.memory().sessions.clear();
     core.snapshot(content);
   } else {
     if (divisible == nullptr) return false;
-    cursor = to_bytes(at.subspan(1));
-    has_more = divisible->write_part(cursor, size, content);
+    next = to_bytes(cursor.subspan(1));
+    has_more = divisible->write_part(next, size, content);
   }
   if (content.size() > base_part_size_max) return true;
-  cursor.insert(cursor.begin(), 1);
-  Writer{data}.bytes(has_more ? ByteView{cursor} : ByteView{});
+  next.insert(next.begin(), 1);
+  Writer{data}.bytes(has_more ? ByteView{next} : ByteView{});
   Writer{data}.raw(content);
   return true;
 }

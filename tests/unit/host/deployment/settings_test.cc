@@ -105,8 +105,7 @@ TEST(FoundingKeyTest, ACopyNeverFoundsAndDiffersInNothingElse) {
            "[deployment]\nfounding = \"majority\"\nallow_founding = false\n",
            "[deployment]\nallow_founding = true\n",
            "deployment.name = 'a'\nschema = 1\n",
-           "\xEF\xBB\xBF"
-           "deployment = { name = 'a' }\n",
+           "\uFEFFdeployment = { name = 'a' }\n",
            "deployment = { founding = 'all', name = 'a' }",
        }) {
     SCOPED_TRACE(text);
