@@ -102,8 +102,15 @@ bool StorageFaults::inject(FaultClass fault, PrincipalId node, Prng& prng) {
   };
   if (fault == FaultClass::RolledBack && std::ranges::any_of(objects, was_alone)) return false;
   Disk disk = after(fault, node, prng);
-  if (disk.loss() != DataLoss::Unbounded &&
-      witnesses_of(node, disk).members() != peers_of(tables, node)) {
+  const PrincipalSet witnesses = witnesses_of(node, disk);
+  // The peers of an object that cannot recover must remember every append that they have acted on.
+  const bool is_harmless = disk.loss() == DataLoss::LastAppend && witnesses.empty() &&
+                           tables.deployment.isolates_loss &&
+                           std::ranges::all_of(objects, [](const InstanceRoute* route) {
+                             return route->on_data_loss == OnDataLoss::Refuse;
+                           });
+  if (disk.loss() != DataLoss::Unbounded && !is_harmless &&
+      witnesses.members() != peers_of(tables, node)) {
     if (disk.loss() == DataLoss::None) return false;
     // Parley relies on the sync mark here. Only `damage` also strikes before that is durable.
     disk = world_.disk(node).with_store_as_of(0, DataLoss::Unbounded);

@@ -80,7 +80,7 @@ std::vector<KnownFault> faults_of_repairs() {
        OperatorMutation::EarlierGuard},
       {"program_backend_cuts_synced_vote",
        {"apply/program", "apply/program"},
-       {BeyondMinority, LongAbsence},
+       {TruncatedFile, PowerFailure, LongAbsence},
        "^agreement",
        {"shows damage"},
        OperatorMutation::EarlierGuard},
