@@ -61,7 +61,7 @@ void DivergenceGuard::prepare(Boot& boot) const {
 void DivergenceGuard::poll() {
   timer_->start_after(divergence_poll_interval);
   for (Replica& replica : replicas_) {
-    if (replica.stage == Divergence::Found || replica.stage == Divergence::Approved) {
+    if (replica.stage == DivergenceStage::Found || replica.stage == DivergenceStage::Approved) {
       advance_rebuild(replica);
     } else if (const StateComparison* const comparison =
                    environment_.service().comparison(replica.id);
@@ -81,17 +81,18 @@ void DivergenceGuard::follow_comparison(Replica& replica, const ComparisonResult
     environment_.log(
         level, "object " + replica.name + ": " + describe_comparison(result, tables_.deployment));
   }
-  if (replica.stage == Divergence::Rebuilt && replica.record.is_older_than(rebuild_probation)) {
-    enter(replica, Divergence::None);
+  if (replica.stage == DivergenceStage::Rebuilt &&
+      replica.record.is_older_than(rebuild_probation)) {
+    enter(replica, DivergenceStage::None);
   }
   if (!is_outvoted) return;
   environment_.mark(CoverageMark::ReplicaOutvoted);
-  take_out(replica, result.was_disputed                    ? Divergence::Disputed
-                    : replica.stage == Divergence::Rebuilt ? Divergence::Repeated
-                                                           : Divergence::Found);
+  take_out(replica, result.was_disputed                         ? DivergenceStage::Disputed
+                    : replica.stage == DivergenceStage::Rebuilt ? DivergenceStage::Repeated
+                                                                : DivergenceStage::Found);
 }
 
-void DivergenceGuard::take_out(Replica& replica, Divergence stage) {
+void DivergenceGuard::take_out(Replica& replica, DivergenceStage stage) {
   enter(replica, stage);
   replica.stage = stage;  // Also if the disk refuses the record.
   PARLEY_ASSERT(replica.is_out());
@@ -100,7 +101,7 @@ void DivergenceGuard::take_out(Replica& replica, Divergence stage) {
                                 [](const std::optional<SharedBytes>&) {});
 }
 
-bool DivergenceGuard::enter(Replica& replica, Divergence stage) {
+bool DivergenceGuard::enter(Replica& replica, DivergenceStage stage) {
   if (replica.stage == stage) return true;
   const Status recorded = replica.record.write(stage);
   if (recorded) {
@@ -116,11 +117,12 @@ void DivergenceGuard::advance_rebuild(Replica& replica) {
   if (environment_.now() - replica.out_since < rebuild_delay || !why_never_rebuilt().empty())
     return;
   std::string obstacle = why_not_rebuilt_now();
-  if (obstacle.empty() && replica.stage == Divergence::Approved) {
+  if (obstacle.empty() && replica.stage == DivergenceStage::Approved) {
     if (!replica.record.is_older_than(approval_lifetime / 3)) return;
-    replica.stage = Divergence::Found;  // So that the approval is renewed.
+    replica.stage = DivergenceStage::Found;  // So that the approval is renewed.
   }
-  if (!enter(replica, obstacle.empty() ? Divergence::Approved : Divergence::Found)) return;
+  if (!enter(replica, obstacle.empty() ? DivergenceStage::Approved : DivergenceStage::Found))
+    return;
   if (obstacle.empty() && environment_.restart()) {
     environment_.log(LogLevel::Warning, "object " + replica.name + ": restarting to rebuild it");
     return environment_.mark(CoverageMark::RebuildApproved);
@@ -141,7 +143,8 @@ Status DivergenceGuard::rebuild(InstanceId object) {
   if (const std::string why = why_never_rebuilt(); !why.empty()) {
     return Error{ErrorCode::Configuration, why};
   }
-  if (!enter(*replica, Divergence::Found)) return Error{ErrorCode::Io, replica->logged_obstacle};
+  if (!enter(*replica, DivergenceStage::Found))
+    return Error{ErrorCode::Io, replica->logged_obstacle};
   return {};
 }
 
@@ -152,11 +155,11 @@ std::string DivergenceGuard::why_out(const Replica& replica) const {
   }
   const std::string command =
       fmt::format("`parley objects rebuild FILE {} {}`", replica.name, environment_.name(self_));
-  if (replica.stage == Divergence::Repeated) {
+  if (replica.stage == DivergenceStage::Repeated) {
     return finding + " again after a rebuild. Check this node's plugin and memory, then run " +
            command;
   }
-  if (replica.stage == Divergence::Disputed) {
+  if (replica.stage == DivergenceStage::Disputed) {
     return finding + ", which formed only later. If the majority's state is right, run " + command;
   }
   return finding + ", and is rebuilt once every object has a majority without this node";

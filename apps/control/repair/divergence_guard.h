@@ -22,11 +22,13 @@ class DivergenceGuard {
     std::string name;
     DivergenceRecord record;
     Duration out_since;
-    Divergence stage = record.read();
+    DivergenceStage stage = record.read();
     std::string logged_obstacle{};
     ComparisonOutcome logged_outcome = ComparisonOutcome::Equal;
 
-    bool is_out() const { return stage != Divergence::None && stage != Divergence::Rebuilt; }
+    bool is_out() const {
+      return stage != DivergenceStage::None && stage != DivergenceStage::Rebuilt;
+    }
   };
 
   /// The references outlive the guard.
@@ -46,9 +48,9 @@ class DivergenceGuard {
   Replica& add(const InstanceRoute& route);
   void poll();
   void follow_comparison(Replica& replica, const ComparisonResult& result);
-  void take_out(Replica& replica, Divergence stage);
+  void take_out(Replica& replica, DivergenceStage stage);
   void advance_rebuild(Replica& replica);
-  bool enter(Replica& replica, Divergence stage);
+  bool enter(Replica& replica, DivergenceStage stage);
   std::string why_out(const Replica& replica) const;
   std::string why_never_rebuilt() const;
   std::string why_not_rebuilt_now() const;

@@ -13,7 +13,7 @@
 
 namespace parley {
 
-enum class Divergence : std::uint8_t {
+enum class DivergenceStage : std::uint8_t {
   None,
   Found,     ///< The replica is out of service until it is safe to rebuild it.
   Approved,  ///< A start within approval_lifetime sets its store aside.
@@ -25,7 +25,7 @@ enum class Divergence : std::uint8_t {
 /// The other members were available at the time of the approval, and may fail afterwards.
 inline constexpr Duration approval_lifetime = 30s;
 
-std::optional<Divergence> decode_divergence(std::string_view text);
+std::optional<DivergenceStage> decode_divergence(std::string_view text);
 
 class DivergenceRecord {
  public:
@@ -33,8 +33,8 @@ class DivergenceRecord {
       : record_(directory, records::Kind::Divergence, object) {}
 
   /// A file that cannot be understood counts as Repeated.
-  Divergence read() const;
-  Status write(Divergence stage) const;
+  DivergenceStage read() const;
+  Status write(DivergenceStage stage) const;
   bool is_older_than(Duration age) const;
 
  private:

@@ -192,9 +192,9 @@ Status begin_approved_rebuilds(const FilePath& directory, const Deployment& depl
                                const std::function<Status(const ObjectEntry&)>& give_up) {
   for (const ObjectEntry& object : deployment.objects) {
     const DivergenceRecord divergence{directory, object.storage_name()};
-    if (divergence.read() != Divergence::Approved) continue;
+    if (divergence.read() != DivergenceStage::Approved) continue;
     if (Status moved = give_up(object); !moved) return moved;
-    if (Status written = divergence.write(Divergence::Rebuilt); !written) return written;
+    if (Status written = divergence.write(DivergenceStage::Rebuilt); !written) return written;
   }
   return {};
 }

@@ -194,7 +194,7 @@ void add_comparison_metrics(MetricsText& out, const DivergenceGuard& guard,
   for (const DivergenceGuard::Replica& replica : guard.replicas()) {
     out.gauge("parley_replica_diverged",
               "1 from when this replica differs from the majority until a day after its rebuild.",
-              {{"object", replica.name}}, replica.stage == Divergence::None ? 0 : 1);
+              {{"object", replica.name}}, replica.stage == DivergenceStage::None ? 0 : 1);
   }
 }
 
