@@ -44,9 +44,10 @@ NodeControl::NodeControl(NodeEnvironment& environment)
       codes_(std::make_unique<ObjectCodes>(environment)),
       programs_(std::make_unique<ProgramCodes>(environment)),
       losses_(std::make_unique<LostLogs>(environment)),
-      recovery_(
-          environment,
-          [this] { return revisions_ == nullptr ? PrincipalSet{} : revisions_->strangers(); }),
+      recovery_(environment,
+                [this] {
+                  return revisions_ == nullptr ? PrincipalSet{} : revisions_->other_cluster_peers();
+                }),
       health_(environment, *this, *losses_,
               [this](InstanceId instance) {
                 return revisions_ != nullptr && revisions_->reconciler().is_starting(instance);

@@ -99,7 +99,7 @@ bool HistoryMonitor::is_called_by_later_node() const {
 
 PrincipalSet HistoryMonitor::foreign_peers() const {
   PrincipalSet running;
-  (foreign_peers_of(node_) | strangers_()).for_each([&](PrincipalId peer) {
+  (foreign_peers_of(node_) | other_cluster_peers_()).for_each([&](PrincipalId peer) {
     if (environment_.is_linked(peer)) running.insert(peer);
   });
   return running;
@@ -206,7 +206,7 @@ void HistoryMonitor::poll() {
                      environment_.name(peer) +
                          " holds data of another history, so this node exchanges nothing with it");
   });
-  provisional_.review(foreign | strangers_());
+  provisional_.review(foreign | other_cluster_peers_());
   watch_later_nodes();
   const Duration now = environment_.now();
   for (const InstanceRoute& route : node_.tables().instances) {

@@ -28,10 +28,10 @@ std::uint64_t history_id_on(const Node& node, InstanceId instance);
 
 class HistoryMonitor {
  public:
-  /// `environment` outlives the monitor. `strangers` are the peers of other clusters that the
-  /// kernel never hears.
-  HistoryMonitor(NodeEnvironment& environment, std::function<PrincipalSet()> strangers)
-      : environment_(environment), strangers_(std::move(strangers)) {}
+  /// `environment` outlives the monitor. `other_cluster_peers` are the peers of other clusters that
+  /// the kernel never hears.
+  HistoryMonitor(NodeEnvironment& environment, std::function<PrincipalSet()> other_cluster_peers)
+      : environment_(environment), other_cluster_peers_(std::move(other_cluster_peers)) {}
 
   /// Forbids a founding if the node has a sign that the cluster is not new.
   void prepare(Boot& boot);
@@ -67,7 +67,7 @@ class HistoryMonitor {
 
   NodeEnvironment& environment_;
   const Node& node_ = environment_.kernel();
-  std::function<PrincipalSet()> strangers_;
+  std::function<PrincipalSet()> other_cluster_peers_;
   ProvisionalStore provisional_{environment_};
   FilePath data_beside_;    ///< Empty unless it forbids a founding.
   bool may_found_ = false;  ///< By the rule of its file.

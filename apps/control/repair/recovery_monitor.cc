@@ -30,9 +30,9 @@ const char* describe_finding(recovery::Finding finding) {
 }  // namespace
 
 RecoveryMonitor::RecoveryMonitor(NodeEnvironment& environment,
-                                 std::function<PrincipalSet()> strangers)
+                                 std::function<PrincipalSet()> other_cluster_peers)
     : environment_(environment),
-      histories_(environment, std::move(strangers)),
+      histories_(environment, std::move(other_cluster_peers)),
       timer_(environment.driver().make_timer([this] { poll(); })) {}
 
 void RecoveryMonitor::flush() {

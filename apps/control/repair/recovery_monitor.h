@@ -14,8 +14,8 @@ namespace parley {
 
 class RecoveryMonitor {
  public:
-  /// `environment` outlives the monitor. `strangers` is for the HistoryMonitor.
-  RecoveryMonitor(NodeEnvironment& environment, std::function<PrincipalSet()> strangers);
+  /// `environment` outlives the monitor. `other_cluster_peers` is for the HistoryMonitor.
+  RecoveryMonitor(NodeEnvironment& environment, std::function<PrincipalSet()> other_cluster_peers);
 
   HistoryMonitor& histories() { return histories_; }
   const HistoryMonitor& histories() const { return histories_; }

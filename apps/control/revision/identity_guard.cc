@@ -85,7 +85,7 @@ PrincipalSet IdentityGuard::of_later_generation() const {
                        : peers & electorate_of(environment_.tables().deployment, {}).trusted;
 }
 
-PrincipalSet IdentityGuard::strangers() const {
+PrincipalSet IdentityGuard::other_cluster_peers() const {
   PrincipalSet peers;
   for (const auto& [peer, reason] : isolated_) {
     if (!is_kin(peer)) peers.insert(peer);
@@ -144,7 +144,7 @@ bool IdentityGuard::accepts(const Revision& offered, const Revision& current, Pr
 }
 
 std::string IdentityGuard::conflict() const {
-  const PrincipalSet others = doubted_ | strangers();
+  const PrincipalSet others = doubted_ | other_cluster_peers();
   const auto is_other = [&](const auto& claim) { return others.contains(claim.first); };
   if (others.empty() || !std::ranges::all_of(claims_, is_other)) return {};
   return "this node's data does not belong to the cluster of " + environment_.names(others) +
@@ -152,7 +152,7 @@ std::string IdentityGuard::conflict() const {
 }
 
 void IdentityGuard::judge(PrincipalId peer) {
-  // The kernel tells two histories of one instance apart, unless a recovery has numbered it anew.
+  // The kernel tells two histories of one instance apart, unless a recovery has renumbered it.
   if (!has_claimed(peer) || !is_foreign(peer) ||
       (generation_of(peer) == generation_ &&
        compare_ids(own_.hosted, claims_.at(peer).hosted) == Kinship::Other)) {

@@ -37,7 +37,7 @@ class IdentityGuard {
   /// The trusted peers in whose generation `parley recover` has replaced this node's data.
   PrincipalSet of_later_generation() const;
   /// The peers that run with the data of another cluster, or of another recovery of this one.
-  PrincipalSet strangers() const;
+  PrincipalSet other_cluster_peers() const;
   /// Whether the node may store or vote for a revision from this peer. One that deletes a log needs
   /// evidence that it is this cluster's.
   bool accepts(const Revision& offered, const Revision& current, PrincipalId peer);

@@ -59,7 +59,7 @@ class RevisionControl final : private ReconcilerHost {
   /// Takes the identity in the extensions of the peer's hello.
   void on_peer_greeted(PrincipalId peer, ByteView claim);
   const std::string* objection(PrincipalId peer) const { return identity_.objection(peer); }
-  PrincipalSet strangers() const { return identity_.strangers(); }
+  PrincipalSet other_cluster_peers() const { return identity_.other_cluster_peers(); }
   std::string conflict() const { return identity_.conflict(); }
   /// Plans a change. If it `applies`, `done` waits until the cluster has decided on it.
   void request(const ChangePlanner& planner, bool applies, const RevisionLoader::Planned& done);
