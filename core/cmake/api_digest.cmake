@@ -15,7 +15,7 @@ set(disseminator_headers disseminator membership settings_advice kit/relay)
 set(topology_headers topology hierarchy kit/topology)
 set(backend_headers backend call checkpoint configuration direct_backend managed_object node_delays
     preparing_object reconfigure recovered_records recovery refinement replica_status kit/backend
-    kit/role broadcast restart_observer roster salvage settings_advice)
+    kit/role broadcast restart_observer roster salvage settings_advice log_backend)
 set(store_headers store store_damage marking_store recovered_records settings_advice)
 set(program_headers program agents_program recovered_records restart_observer kit/agent kit/role)
 set(object_headers object command configuration managed_object oracle presence role_object
