@@ -6,41 +6,11 @@
 #include <cstring>
 #include <sstream>
 
-#include "core/loader/c_arguments.h"
+#include "core/loader/c_backend.h"
+#include "core/loader/c_topology.h"
 
 namespace parley {
 namespace c_adapters {
-
-/// A checked copy of a plugin's table. Members that the plugin's version lacks are null.
-template <class Functions>
-struct Table : Functions {
-  std::string plugin;  ///< Its kind and name, for messages.
-};
-template <class Functions>
-using SharedTable = std::shared_ptr<const Table<Functions>>;
-
-/// Owns one state of a plugin.
-template <class Functions>
-class State {
- public:
-  State(SharedTable<Functions> table, void* state, const char* made_by)
-      : table_(std::move(table)), state_(state) {
-    if (state == nullptr)
-      stop_for_c_plugin(table_->plugin, made_by + std::string{" returned NULL"});
-  }
-  State(const State& other) : State(other.table_, other.table_->clone(other.state_), "clone") {
-    if (state_ == other.state_) stop_for_c_plugin(table_->plugin, "clone returned the original");
-  }
-  State& operator=(const State&) = delete;
-  ~State() { table_->destroy(state_); }
-
-  const Table<Functions>& table() const { return *table_; }
-  void* get() const { return state_; }
-
- private:
-  SharedTable<Functions> table_;
-  void* state_;
-};
 
 class CAuthenticator final : public Authenticator {
  public:
@@ -71,13 +41,10 @@ class CAuthenticator final : public Authenticator {
   State<Functions> state_;
 };
 
-class CAuthenticatorFactory final : public AuthenticatorFactory {
+class CAuthenticatorFactory final
+    : public CFactory<AuthenticatorFactory, CAuthenticator::Functions> {
  public:
-  using Interface = AuthenticatorFactory;
-  using Functions = CAuthenticator::Functions;
-  static constexpr std::size_t size_in_abi_1 = offsetof(Functions, make_key_pair) + sizeof(void*);
-
-  explicit CAuthenticatorFactory(SharedTable<Functions> table) : table_(std::move(table)) {}
+  static constexpr std::size_t table_size_min = offsetof(Functions, make_key_pair) + sizeof(void*);
 
   /// The name of a member that is missing or invalid; null if there is none.
   static const char* invalid_member(const Functions& table) {
@@ -107,13 +74,11 @@ class CAuthenticatorFactory final : public AuthenticatorFactory {
 
   std::unique_ptr<Authenticator> create(PrincipalId self, const KeyRing& ring,
                                         const Config& config) const override {
-    return std::make_unique<CAuthenticator>(table_, self, ring, CConfig{table_->plugin, config});
+    return std::make_unique<CAuthenticator>(table_, self, ring, CConfig{*table_, config});
   }
 
  private:
   bool has(std::uint32_t flag) const { return (table_->flags & flag) != 0; }
-
-  SharedTable<Functions> table_;
 };
 
 class CDisseminator final : public Disseminator {
@@ -154,12 +119,7 @@ class CDisseminator final : public Disseminator {
     if (state_.table().on_escalation == nullptr) return;
     state_.table().on_escalation(state_.get(), CPrincipals{silent}.view());
   }
-  void encode(StateWriter& writer) const override {
-    Bytes bytes;
-    COutput out{state_.table().plugin, bytes, &writer};
-    state_.table().encode(state_.get(), &out);
-    writer.bytes(bytes);
-  }
+  void encode(StateWriter& writer) const override { state_.encode(writer); }
   std::unique_ptr<Disseminator> clone() const override {
     return std::make_unique<CDisseminator>(*this);
   }
@@ -177,26 +137,17 @@ class CDisseminator final : public Disseminator {
   State<Functions> state_;
 };
 
-class CDisseminatorFactory final : public DisseminatorFactory {
+class CDisseminatorFactory final : public CFactory<DisseminatorFactory, CDisseminator::Functions> {
  public:
-  using Interface = DisseminatorFactory;
-  using Functions = CDisseminator::Functions;
-  static constexpr std::size_t size_in_abi_1 = offsetof(Functions, on_escalation) + sizeof(void*);
-
-  explicit CDisseminatorFactory(SharedTable<Functions> table) : table_(std::move(table)) {}
+  static constexpr std::size_t table_size_min = offsetof(Functions, on_escalation) + sizeof(void*);
 
   static const char* invalid_member(const Functions& table) {
-    if (table.clone == nullptr) return "clone";
-    if (table.targets == nullptr) return "targets";
-    return table.encode == nullptr ? "encode" : nullptr;
+    return table.targets == nullptr ? "targets" : nullptr;
   }
 
   std::unique_ptr<Disseminator> create(PrincipalId self, const Config& config) const override {
-    return std::make_unique<CDisseminator>(table_, self, CConfig{table_->plugin, config});
+    return std::make_unique<CDisseminator>(table_, self, CConfig{*table_, config});
   }
-
- private:
-  SharedTable<Functions> table_;
 };
 
 class CObject final : public Object {
@@ -266,16 +217,11 @@ class CObject final : public Object {
   State<Functions> state_;
 };
 
-class CObjectFactory final : public ObjectFactory {
+class CObjectFactory final : public CFactory<ObjectFactory, CObject::Functions> {
  public:
-  using Interface = ObjectFactory;
-  using Functions = CObject::Functions;
-  static constexpr std::size_t size_in_abi_1 = offsetof(Functions, partition) + sizeof(void*);
-
-  explicit CObjectFactory(SharedTable<Functions> table) : table_(std::move(table)) {}
+  static constexpr std::size_t table_size_min = offsetof(Functions, partition) + sizeof(void*);
 
   static const char* invalid_member(const Functions& table) {
-    if (table.clone == nullptr) return "clone";
     if (table.apply == nullptr) return "apply";
     if (table.reads_only == nullptr) return "reads_only";
     if (table.snapshot == nullptr) return "snapshot";
@@ -286,22 +232,20 @@ class CObjectFactory final : public ObjectFactory {
   }
 
   std::unique_ptr<Object> create(const Config& config) const override {
-    return std::make_unique<CObject>(table_, CConfig{table_->plugin, config});
+    return std::make_unique<CObject>(table_, CConfig{*table_, config});
   }
   LogCompatibility log_compatibility(const Config& /*config*/) const override {
     const auto text = [](const char* optional) { return optional == nullptr ? "" : optional; };
     return {text(table_->compatible_version), text(table_->compatible_settings)};
   }
-
- private:
-  SharedTable<Functions> table_;
 };
 
 /// A factory, the descriptor that a C++ plugin would export, and what the descriptor points to.
 template <class Factory>
 struct Described {
   Described(PluginFacts manifest, SharedTable<typename Factory::Functions> table)
-      : facts(std::move(manifest)), factory(std::move(table)) {
+      : facts(std::move(manifest)) {
+    factory.use(std::move(table));
     for (const PluginField& field : facts.fields) {
       fields.push_back({field.name.c_str(), field.type, field.required ? 1U : 0U,
                         field.required ? nullptr : field.default_value.c_str(), field.min,
@@ -335,7 +279,7 @@ std::variant<Plugin, RefusalGrounds> adapt(const PluginFacts& facts, const void*
   const std::string symbol = c_table_symbol(facts);
   std::size_t size = 0;
   std::memcpy(&size, exported, sizeof size);
-  if (size < Factory::size_in_abi_1 || size > size_max || size % sizeof(void*) != 0) {
+  if (size < Factory::table_size_min || size > size_max || size % sizeof(void*) != 0) {
     return RefusalGrounds{RefusalReason::TableInvalid,
                           symbol + ".struct_size " + std::to_string(sizeof(Functions)),
                           std::to_string(size), "set it to sizeof(" + symbol + "_functions)"};
@@ -343,6 +287,10 @@ std::variant<Plugin, RefusalGrounds> adapt(const PluginFacts& facts, const void*
   Functions functions{};
   std::memcpy(&functions, exported, std::min(size, sizeof functions));
   const char* invalid = Factory::invalid_member(functions);
+  if constexpr (requires { functions.encode; })
+    invalid = functions.encode == nullptr ? "encode" : invalid;
+  if constexpr (requires { functions.clone; })
+    invalid = functions.clone == nullptr ? "clone" : invalid;
   if (functions.destroy == nullptr) invalid = "destroy";
   if (functions.create == nullptr) invalid = "create";
   if (invalid != nullptr) {
@@ -350,8 +298,8 @@ std::variant<Plugin, RefusalGrounds> adapt(const PluginFacts& facts, const void*
                           "a missing or unknown value", "set it as parley_c_plugin.h describes"};
   }
   const auto plugin = std::make_shared<Described<Factory>>(
-      facts, std::make_shared<const Table<Functions>>(
-                 Table<Functions>{functions, kind_words(facts.kind) + " '" + facts.name + "'"}));
+      facts,
+      std::make_shared<const Table<Functions>>(Table<Functions>{functions, CIdentity{facts}}));
   typename Factory::Interface* factory = &plugin->factory;
   return Plugin{&plugin->descriptor, std::shared_ptr<void>{plugin, factory}};
 }
@@ -368,6 +316,10 @@ std::variant<Plugin, RefusalGrounds> adapt_c_plugin(const PluginFacts& facts, co
       return c_adapters::adapt<c_adapters::CAuthenticatorFactory>(facts, table);
     case PARLEY_KIND_DISSEMINATOR:
       return c_adapters::adapt<c_adapters::CDisseminatorFactory>(facts, table);
+    case PARLEY_KIND_TOPOLOGY:
+      return c_adapters::adapt<c_adapters::CTopologyFactory>(facts, table);
+    case PARLEY_KIND_BACKEND:
+      return c_adapters::adapt<c_adapters::CBackendFactory>(facts, table);
     default:
       PARLEY_ASSERT(facts.kind == PARLEY_KIND_OBJECT);
       return c_adapters::adapt<c_adapters::CObjectFactory>(facts, table);

@@ -14,10 +14,25 @@ void stop_for_c_plugin(const std::string& plugin, const std::string& violation) 
   std::abort();
 }
 
+CIdentity::CIdentity(const PluginFacts& facts)
+    : plugin(kind_words(facts.kind) + " '" + facts.name + "'"), guarantees(facts.guarantees) {
+  for (const PluginNote& note : facts.notes)
+    notes[note.name.substr(facts.name.size() + 1)] = &declare_c_note(facts.kind, note);
+}
+
 // Neither memcpy nor a Rust slice accepts a null pointer, even with a size of zero.
 parley_c_bytes c_bytes(ByteView bytes) {
   static constexpr std::uint8_t none = 0;
   return {bytes.empty() ? &none : bytes.data(), bytes.size()};
+}
+
+ByteView bytes_from_c(const std::string& plugin, parley_c_bytes bytes) {
+  constexpr std::size_t piece_size_max = std::size_t{1} << 40;  // Catches negative sizes.
+  if (bytes.size > (bytes.data == nullptr ? 0 : piece_size_max)) {
+    stop_for_c_plugin(plugin, "it passed " + std::to_string(bytes.size) + " bytes" +
+                                  (bytes.data == nullptr ? " from NULL" : ""));
+  }
+  return {bytes.data, bytes.size};
 }
 
 CPrincipals::CPrincipals(const PrincipalSet& set) {
@@ -37,15 +52,9 @@ COutput::COutput(const std::string& plugin, Bytes& bytes, const StateWriter* ren
       renaming_(renaming) {}
 
 void COutput::on_append(parley_c_output* out, const void* data, std::size_t size) {
-  constexpr std::size_t piece_size_max = std::size_t{1} << 40;  // Catches negative sizes.
   const auto& self = *static_cast<COutput*>(out);
-  if (size == 0) return;
-  if (data == nullptr || size > piece_size_max) {
-    stop_for_c_plugin(self.plugin_, "it appended " + std::to_string(size) + " bytes" +
-                                        (data == nullptr ? " from NULL" : ""));
-  }
-  const auto* first = static_cast<const std::uint8_t*>(data);
-  self.bytes_.insert(self.bytes_.end(), first, first + size);
+  const ByteView piece = bytes_from_c(self.plugin_, {static_cast<const std::uint8_t*>(data), size});
+  self.bytes_.insert(self.bytes_.end(), piece.begin(), piece.end());
 }
 
 void COutput::on_append_principals(parley_c_output* out, parley_c_principals principals) {
@@ -66,9 +75,9 @@ void COutput::on_append_principals(parley_c_output* out, parley_c_principals pri
   Writer{self.bytes_}.principals(set);
 }
 
-CConfig::CConfig(const std::string& plugin, const Config& config)
-    : parley_c_config{sizeof(parley_c_config), &on_integer, &on_text, &on_group},
-      plugin_(plugin),
+CConfig::CConfig(const CIdentity& identity, const Config& config)
+    : parley_c_config{sizeof(parley_c_config), &on_integer, &on_text, &on_group, &on_note},
+      identity_(identity),
       config_(config) {}
 
 template <class Value>
@@ -78,9 +87,10 @@ const Value* CConfig::find(const char* name) const {
 }
 
 void CConfig::stop(const char* function, const char* name) const {
-  stop_for_c_plugin(plugin_, "it called config->" + std::string{function} + " for '" +
-                                 (name == nullptr ? "" : name) +
-                                 "', but its manifest has no field of that name and type");
+  stop_for_c_plugin(identity_.plugin,
+                    "it called config->" + std::string{function} + " for '" +
+                        (name == nullptr ? "" : name) +
+                        "', but its manifest declares nothing of that name and type");
 }
 
 std::int64_t CConfig::on_integer(const parley_c_config* config, const char* name) {
@@ -102,6 +112,13 @@ parley_c_principals CConfig::on_group(const parley_c_config* config, const char*
   if (const auto* set = self.find<PrincipalSet>(name))
     return self.groups_.emplace_back(*set).view();
   self.stop("group", name);
+}
+
+const parley_c_note* CConfig::on_note(const parley_c_config* config, const char* name) {
+  const auto& self = *static_cast<const CConfig*>(config);
+  const auto found = self.identity_.notes.find(std::string_view{name == nullptr ? "" : name});
+  if (found == self.identity_.notes.end()) self.stop("note", name);
+  return found->second;
 }
 
 CKeys::CKeys(const KeyRing& ring)

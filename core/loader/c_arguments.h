@@ -10,14 +10,25 @@
 #include <vector>
 
 #include "core/api/authenticator.h"
-#include "core/api/parley_c_plugin.h"
+#include "core/loader/c_notes.h"
 
 namespace parley {
 
 /// `plugin` is the kind and name, as in "object 'counter'".
 [[noreturn]] void stop_for_c_plugin(const std::string& plugin, const std::string& violation);
 
+/// What the adapters need of a plugin's manifest.
+struct CIdentity {
+  explicit CIdentity(const PluginFacts& facts);
+
+  std::string plugin;  ///< Its kind and name, for messages.
+  std::uint64_t guarantees;
+  std::map<std::string, const CNote*, std::less<>> notes;  ///< By the name in the manifest.
+};
+
 parley_c_bytes c_bytes(ByteView bytes);
+/// Checks bytes that `plugin` hands to Parley.
+ByteView bytes_from_c(const std::string& plugin, parley_c_bytes bytes);
 
 class CPrincipals {
  public:
@@ -44,7 +55,7 @@ class COutput : public parley_c_output {
 
 class CConfig : public parley_c_config {
  public:
-  CConfig(const std::string& plugin, const Config& config);
+  CConfig(const CIdentity& identity, const Config& config);
 
  private:
   template <class Value>
@@ -53,8 +64,9 @@ class CConfig : public parley_c_config {
   static std::int64_t on_integer(const parley_c_config* config, const char* name);
   static parley_c_bytes on_text(const parley_c_config* config, const char* name);
   static parley_c_principals on_group(const parley_c_config* config, const char* name);
+  static const parley_c_note* on_note(const parley_c_config* config, const char* name);
 
-  const std::string& plugin_;
+  const CIdentity& identity_;
   const Config& config_;
   mutable std::list<CPrincipals> groups_;
 };

@@ -6,13 +6,32 @@
 #include <initializer_list>
 #include <set>
 
+#include "core/api/log_backend.h"
 #include "core/api/parley_c_plugin.h"
+#include "core/kernel/catalogue.h"
 #include "core/text/text.h"
 
 namespace parley {
 namespace {
 
 constexpr std::size_t manifest_size_max = std::size_t{64} << 10;
+constexpr std::size_t c_notes_count_max = 64;
+
+std::uint64_t c_guarantees_of(std::uint32_t kind) {
+  constexpr std::uint64_t of_objects = PARLEY_GUARANTEE_NEEDS_LOG | PARLEY_GUARANTEE_CANONICAL;
+  switch (kind) {
+    case PARLEY_KIND_AUTHENTICATOR:  // Those of disseminators have always loaded, with no effect.
+      return ~(of_objects | PARLEY_GUARANTEE_FOLDS_ONCE | PARLEY_GUARANTEE_RECONFIGURES);
+    case PARLEY_KIND_DISSEMINATOR:
+      return PARLEY_GUARANTEE_RELAYS | PARLEY_GUARANTEE_TAKES_TARGET;
+    case PARLEY_KIND_TOPOLOGY:
+      return PARLEY_GUARANTEE_RELAYS | PARLEY_GUARANTEE_FOLDS_ONCE;
+    case PARLEY_KIND_BACKEND:
+      return PARLEY_GUARANTEE_RECONFIGURES;
+    default:
+      return of_objects;
+  }
+}
 
 std::vector<std::string_view> split_at(std::string_view text, char separator) {
   std::vector<std::string_view> parts;
@@ -40,14 +59,17 @@ class ManifestReader {
     for (const char* key : {"abi", "kind", "name", "version", "summary"}) {
       if (!keys_.contains(key)) fail("a line '" + std::string{key} + "=...'", {});
     }
-    constexpr std::uint64_t of_objects = PARLEY_GUARANTEE_NEEDS_LOG | PARLEY_GUARANTEE_CANONICAL;
-    const std::uint64_t allowed = facts_.kind == PARLEY_KIND_OBJECT          ? of_objects
-                                  : facts_.kind == PARLEY_KIND_AUTHENTICATOR ? ~of_objects
-                                                                             : 0;
-    for (const std::string& word : guarantee_words(facts_.guarantees & ~allowed)) {
+    for (const std::string& word :
+         guarantee_words(facts_.guarantees & ~c_guarantees_of(facts_.kind))) {
       fail("only guarantees of the kind " + kind_words(facts_.kind), word);
     }
+    if (facts_.kind == PARLEY_KIND_BACKEND) {
+      facts_.guarantees |= log_backend_guarantees;
+      if (facts_.fault_model != PARLEY_FAULT_MODEL_CRASH)
+        fail("the fault_model crash for a backend", fault_model_word(facts_.fault_model));
+    }
     if (refusal_) return *refusal_;
+    for (PluginNote& note : facts_.notes) note.name.insert(0, facts_.name + '_');
     return facts_;
   }
 
@@ -93,6 +115,27 @@ class ManifestReader {
     facts_.c_abi = facts_.abi_major = static_cast<std::uint16_t>(abi);
   }
 
+  /// With the right `abi`, an older Parley asks for an upgrade instead of reporting a typo.
+  void require_abi_3(std::string_view feature) {
+    if (facts_.c_abi < 3) fail("abi=3 as the first line, for the feature", feature);
+  }
+
+  void read_kind(std::string_view value) {
+    const std::uint32_t position =
+        choose(value, {"authenticator", "disseminator", "object", "topology", "backend"});
+    if (position > 3) require_abi_3(value);
+    facts_.kind = kind_named(value);
+  }
+
+  void read_note(std::string_view value) {
+    require_abi_3(value);
+    const std::vector<std::string_view> cells = split_at(value, '|');
+    if (cells.size() != 2 || cells[1].empty()) return fail("NAME|HELP", value);
+    facts_.notes.push_back({.name = name(cells[0]), .help = std::string{cells[1]}});
+    if (!keys_.insert("note " + facts_.notes.back().name).second) fail("a new note name", cells[0]);
+    if (facts_.notes.size() > c_notes_count_max) fail("at most 64 notes", value);
+  }
+
   void read_field(std::string_view value, bool required) {
     std::vector<std::string_view> cells = split_at(value, '|');
     if (cells.size() != (required ? 5 : 6)) {
@@ -119,10 +162,11 @@ class ManifestReader {
         PARLEY_GUARANTEE_AUTHENTICATES,      PARLEY_GUARANTEE_CONVINCES_AUDITORS,
         PARLEY_GUARANTEE_NEEDS_PRIVATE_LINK, PARLEY_GUARANTEE_EXPLORATION_ONLY,
         PARLEY_GUARANTEE_NEEDS_LOG,          PARLEY_GUARANTEE_RELAYS,
-        PARLEY_GUARANTEE_TAKES_TARGET,       PARLEY_GUARANTEE_CANONICAL};
-    const std::uint32_t position =
-        choose(value, {"authenticates", "convinces_auditors", "needs_private_link",
-                       "exploration_only", "needs_log", "relays", "takes_target", "canonical"});
+        PARLEY_GUARANTEE_TAKES_TARGET,       PARLEY_GUARANTEE_CANONICAL,
+        PARLEY_GUARANTEE_FOLDS_ONCE,         PARLEY_GUARANTEE_RECONFIGURES};
+    const std::uint32_t position = choose(
+        value, {"authenticates", "convinces_auditors", "needs_private_link", "exploration_only",
+                "needs_log", "relays", "takes_target", "canonical", "folds_once", "reconfigures"});
     facts_.guarantees |= bits[position - 1];
   }
 
@@ -136,13 +180,12 @@ class ManifestReader {
     if (value.empty()) return fail("a value", line);
     if (key == "field" || key == "required_field") return read_field(value, key != "field");
     if (key == "guarantee") return read_guarantee(value);
+    if (key == "note") return read_note(value);
     if (!keys_.emplace(key).second) return fail("each key once", line);
     if (key == "abi") {
       read_abi(value);
     } else if (key == "kind") {
-      constexpr parley_kind kinds[] = {PARLEY_KIND_AUTHENTICATOR, PARLEY_KIND_DISSEMINATOR,
-                                       PARLEY_KIND_OBJECT};
-      facts_.kind = kinds[choose(value, {"authenticator", "disseminator", "object"}) - 1];
+      read_kind(value);
     } else if (key == "name") {
       facts_.name = name(value);
     } else if (key == "version") {

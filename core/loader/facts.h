@@ -50,7 +50,7 @@ struct PluginFacts {
   std::vector<PluginField> fields{};
   std::vector<PluginNote> notes{};
   /// The version of the C interface that it uses, or 0 for a C++ plugin. A C plugin has no api
-  /// digest, toolchain or notes.
+  /// digest or toolchain.
   std::uint16_t c_abi = 0;
   friend bool operator==(const PluginFacts&, const PluginFacts&) = default;
 };

@@ -11,6 +11,7 @@
 #include "apps/control/health/node_health.h"
 #include "apps/host/guards/program_guard.h"
 #include "apps/host/languages/languages.h"
+#include "apps/host/node/c_plugin_notes.h"
 #include "apps/host/node/control_metrics.h"
 #include "apps/host/node/disk_monitor.h"
 #include "apps/host/node/node_follower.h"
@@ -300,6 +301,7 @@ std::string NodeService::metrics() const {
     }
   }
   add_notes(out, tables_, self_, driver);
+  add_c_plugin_notes(out);
   add_links(out, tables_, self_, links_);
   add_peer_probes(out, tables_, health());
   if (running()) add_object_figures(out, objects_.service(), health());

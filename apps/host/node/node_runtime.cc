@@ -8,6 +8,7 @@
 #include "apps/control/recover/cluster_recovery.h"
 #include "apps/host/keys/certificate_files.h"
 #include "apps/host/keys/secrets.h"
+#include "apps/host/node/c_plugin_notes.h"
 #include "apps/host/node/host_environment.h"
 #include "apps/host/node/node_reporter.h"
 #include "apps/host/node/stored_proofs.h"
@@ -40,6 +41,7 @@ NodeRuntime::~NodeRuntime() {
 }
 
 Result<std::unique_ptr<NodeRuntime>> NodeRuntime::open(Setup setup) {
+  log_c_plugin_notes();
   std::unique_ptr<NodeRuntime> runtime{new NodeRuntime{std::move(setup)}};
   if (Status opened = runtime->open_parts(); !opened) return opened.error();
   return runtime;

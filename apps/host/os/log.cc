@@ -181,5 +181,8 @@ void log_error_with_data(std::string_view who, const std::string& subject,
   record_event(who, "error", subject + "; the node's log has the error");
   write_line(spdlog::level::err, who, subject + data);
 }
+void log_private_info(std::string_view who, const std::string& message) {
+  write_line(spdlog::level::info, who, message);
+}
 
 }  // namespace parley

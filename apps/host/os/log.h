@@ -61,5 +61,7 @@ void log_warning(std::string_view who, const std::string& message);
 void log_error(std::string_view who, const std::string& message);
 /// Logs `subject` followed by `data`, which may be confidential and is left out of the event.
 void log_error_with_data(std::string_view who, const std::string& subject, const std::string& data);
+/// As log_info, for a message that may be confidential. It is no event.
+void log_private_info(std::string_view who, const std::string& message);
 
 }  // namespace parley

@@ -3,6 +3,7 @@
 
 #include <fmt/core.h>
 
+#include <algorithm>
 #include <iterator>
 
 #include "apps/host/os/durable_file.h"
@@ -44,6 +45,12 @@ bool belongs_to(const EmbeddedFile& file, const PluginTemplate& request) {
   const std::string folder = fs::path(file.path).parent_path();
   if (request.language == "c") return folder == "c" || folder == "c/" + request.kind;
   return folder.empty() || folder == request.kind;
+}
+
+bool has_c_template(const std::string& kind) {
+  return std::ranges::any_of(embedded_templates, [&](const EmbeddedFile& file) {
+    return fs::path(file.path).parent_path() == "c/" + kind;
+  });
 }
 
 /// "object/name.cc.in" becomes "counter.cc".
@@ -89,10 +96,9 @@ int write_plugin_template(const PluginTemplate& request) {
                                       "'; for example 'first_vote'");
   }
   const bool in_c = request.language == "c";
-  if (in_c && request.kind != "authenticator" && request.kind != "disseminator" &&
-      request.kind != "object") {
+  if (in_c && !has_c_template(request.kind)) {
     return fail(exit_code::usage,
-                "--kind: expected authenticator, disseminator or object with "
+                "--kind: expected authenticator, disseminator, topology, backend or object with "
                 "--language c, found '" +
                     request.kind + "'; write the other kinds in C++");
   }

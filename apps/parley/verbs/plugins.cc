@@ -119,7 +119,7 @@ void add_new(CLI::App& plugins, Action& action) {
       ->required()
       ->check(CLI::IsMember(template_kinds()));
   verb->add_option("-l,--language", request->language,
-                   "c++, or c for the stable C interface (authenticator, disseminator, object)")
+                   "c++, or c for the stable C interface (not for a store, program or component)")
       ->transform(CLI::IsMember({"c++", "c"}, CLI::ignore_case))
       ->capture_default_str();
   verb->add_option("name", request->name, "Name of the plugin, in snake_case")->required();

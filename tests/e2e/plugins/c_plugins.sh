@@ -5,7 +5,7 @@
 #
 # Builds plugins for the C interface as a user would: the templates with GCC and clang, the frozen
 # plugins of version 1, the Rust source of the documentation, and templates with mistakes in them.
-# The blocks of docs/plugins/{authenticator,disseminator}.md cover `parley run`.
+# The blocks of docs/plugins/{authenticator,disseminator,topology,backend}.md cover `parley run`.
 set -euo pipefail
 
 source=$(realpath "$1")
@@ -32,12 +32,13 @@ expect() {
 }
 
 strict=(-std=c99 -pedantic -Wall -Wextra -Wconversion -Wshadow -Werror -O2 -shared -fPIC)
-declare -A names=([authenticator]=pair_mac [disseminator]=responsive [object]=hit_counter)
+declare -A names=([authenticator]=pair_mac [disseminator]=responsive [object]=hit_counter
+  [topology]=poll [backend]=small_raft)
 for kind in "${!names[@]}"; do
   expect 0 parley_c_plugin.h plugins new --language c --kind "$kind" "${names[$kind]}"
 done
 cmp hit_counter/parley_c_plugin.h "$source/core/api/parley_c_plugin.h"
-expect 2 'in C++' plugins new --language c --kind backend my_backend
+expect 2 'in C++' plugins new --language c --kind store my_store
 
 compilers=(gcc)
 if clang=$(command -v clang-{19,20,21,22,18} clang | grep -m 1 .); then
@@ -50,6 +51,8 @@ for compiler in "${compilers[@]}"; do
   "$compiler" "${strict[@]}" -x c "$source/core/api/parley_c_plugin.h" -o header.so
   for name in "${names[@]}"; do
     "$compiler" "${strict[@]}" -o "my_plugins/$name.so" "$name/$name.c"
+    # The suite of a backend takes too long to run for each compiler.
+    [[ $name != small_raft || $compiler == gcc ]] || continue
     expect 0 '1..' plugins validate "my_plugins/$name.so"
   done
   echo "ok: the templates, built with $compiler"
@@ -69,6 +72,15 @@ for headers in "$source/tests/fixtures/c_abi_1" "$source/core/api"; do
 done
 echo "ok: plugins of version 1"
 
+sed -e 's/abi=1/abi=2/; s/fault_model=any/guarantee=relays/; s/\.targets = /.next_hops = hops, &/' \
+  -e '/^static void encode/i static void hops(const void* state, const parley_c_relayed* relayed, \
+    uint32_t node, parley_c_principals to, uint8_t* chosen) { \
+    for (size_t i = 0; i < to.count; ++i) chosen[i] = node == relayed->issuer; }' \
+  responsive/responsive.c >relay.c
+gcc -shared -fPIC -I responsive -o relay.so relay.c
+expect 0 '1..' plugins validate relay.so
+echo "ok: a disseminator of version 2"
+
 # block LANGUAGE PAGE: prints the page's code block in that language.
 block() { sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/{/^\`\`\`/!p}" "$source/docs/plugins/$2"; }
 
@@ -79,16 +91,36 @@ sed 's/multi_paxos/single_paxos/' hits.toml >small.toml
 expect 0 'states' explore small.toml --clients r1 --methods 'add 1'
 sed 's/start = 100/start = -1/' hits.toml >wrong.toml
 expect 78 '1000000' config check wrong.toml
+sed 's/multi_paxos/small_raft/' hits.toml >raft.toml
+expect 0 '0 violations' simulate raft.toml --seeds 2
 echo "ok: simulate, replay and explore"
 
+# Each struct of parley.rs has the size and the offsets of the C struct that its comment names.
+check_rust_layout() {
+  awk '
+    /^\/\/\/ `parley_c_/ { split($0, parts, "`"); c = parts[2] }
+    /^pub struct .*{$/ { rust = $3; sub(/<.*/, "<()>", rust); print c, rust, "-" }
+    /^    pub [a-z_]+:/ { sub(/:.*/, "", $2); print c, rust, $2 }' parley.rs >members
+  awk 'BEGIN { print "mod parley; use parley::*; use std::mem::*; fn main() {" }
+    { value = $3 == "-" ? "size_of::<" $2 ">()" : "offset_of!(" $2 ", " $3 ")"
+      sub(/_$/, "", $3); value_in_c = $3 == "-" ? "sizeof(" $1 ")" : "offsetof(" $1 ", " $3 ")"
+      print "println!(\"_Static_assert(" value_in_c " == {}, \\\"\\\");\", " value ");" }
+    END { print "}" }' members >layout.rs
+  rustc --edition 2021 layout.rs
+  ./layout | gcc -fsyntax-only -include hit_counter/parley_c_plugin.h -x c -
+  diff <(grep -o -P '^typedef struct \K\w+' hit_counter/parley_c_plugin.h | sort) \
+    <(cut -d ' ' -f 1 members | sort -u)
+}
+
 if command -v rustc >/dev/null && rustc --version >/dev/null 2>&1; then
-  cp "$source/docs/plugins/high_score.rs" .
+  cp "$source/docs/plugins/"{high_score,parley}.rs .
   read -r -a build_command < <(block console rust.md | sed -n 's/^\$ rustc/rustc/p')
   "${build_command[@]}" -D warnings
   expect 0 '1..' plugins validate high_score.so
   mv high_score.so my_plugins
   sed 's/^type = .*/type = "high_score"/' hits.toml >rust.toml
   expect 0 '0 violations' simulate rust.toml --seeds 2
+  check_rust_layout
   echo "ok: Rust"
 else
   echo "SKIPPED building the plugin of docs/plugins/rust.md, because rustc is not installed"
@@ -103,7 +135,7 @@ mistake() {
 crash='*(volatile int*)0 = 0;'
 while_checking='while checking the rule'
 
-mistake hit_counter 's/abi=1/abi=3/' 'found C ABI 3; use a newer Parley'
+mistake hit_counter 's/abi=1/abi=4/' 'found C ABI 4; use a newer Parley'
 mistake hit_counter 's/summary=/sumary=/' 'expected a known key in line 5 of parley_c_manifest'
 mistake hit_counter 's/parley_c_manifest/manifest/' 'export parley_c_manifest'
 mistake hit_counter 's/kind=object/kind=disseminator/' "symbol 'parley_c_disseminator'"
@@ -112,7 +144,7 @@ mistake hit_counter 's/(struct_size = ).*/\116,/' 'parley_c_object.struct_size 1
 mistake hit_counter '/\.restore =/d' 'expected a valid parley_c_object.restore'
 mistake hit_counter 's/return clone_counter.*/return NULL;/' 'create returned NULL'
 mistake hit_counter 's/"start"\)/"stop")/' "config->integer for 'stop'"
-mistake hit_counter 's/bytes, sizeof bytes/NULL, 8/' 'appended 8 bytes from NULL'
+mistake hit_counter 's/bytes, sizeof bytes/NULL, 8/' 'passed 8 bytes from NULL'
 mistake hit_counter 's/bytes, sizeof bytes/bytes, -1/' "the object 'hit_counter' violated"
 mistake hit_counter 's/self->sum \+= /&rand() + /' ' - equal methods give equal results'
 mistake hit_counter "/^static int restore/a $crash" "$while_checking \"a restored snapshot gives"
@@ -127,6 +159,12 @@ mistake pair_mac 's/return difference == 0/return 1/' 'not ok'
 mistake pair_mac 's/return difference == 0/return -1/' 'not ok'
 mistake pair_mac "s/if \(secret.size != secret_size\) return 0;/if (!secret.size) $crash/" \
   "$while_checking \"evidence does not verify under another issuer's name"
+mistake poll 's/config, "rounds"/config, "round"/' "config->note for 'round'"
+mistake poll '/\.on_token =/d' 'expected a valid parley_c_topology.on_token'
+mistake poll 's/send\(seat, to\)/send(seat, 64)/' 'a member that does not exist'
+mistake poll '/if \(seat->self != 0\) return/d' 'announce at a member that does not lead'
+mistake poll 's/ \|\| !\(self->missing & bit\(from\)\)//' 'not ok'
+mistake small_raft '/\.campaign =/d' 'expected a valid parley_c_backend.campaign'
 sed 's/summary=/sumary=/' hit_counter/hit_counter.c >mistake.c
 gcc -shared -fPIC -I hit_counter -o my_plugins/hit_counter.so mistake.c
 expect 78 'line 5 of parley_c_manifest' config check hits.toml

@@ -7,9 +7,12 @@
 
 #include <cstddef>
 
+#include "apps/host/node/c_plugin_notes.h"
 #include "core/api/parley_c_plugin.h"
+#include "core/api/topology.h"
 #include "core/loader/c_adapters.h"
 #include "core/loader/c_manifest.h"
+#include "core/loader/c_notes.h"
 
 namespace parley::c_interface_test {
 namespace {
@@ -68,6 +71,39 @@ TEST(CInterfaceTest, TheLayoutOfVersion1IsFixed) {
               ElementsAre(0, 1, 2, 1, 2));
 }
 
+TEST(CInterfaceTest, TheLayoutOfVersion3IsFixed) {
+  EXPECT_EQ(offsetof(parley_c_config, note), 32U);
+  using N = parley_c_note;
+  EXPECT_EQ((Offsets{offsetof(N, struct_size), offsetof(N, count), offsetof(N, log)}), words(3));
+  using S = parley_c_seat;
+  EXPECT_EQ(
+      (Offsets{offsetof(S, struct_size), offsetof(S, token), offsetof(S, self), offsetof(S, round),
+               offsetof(S, announce), offsetof(S, learn), offsetof(S, contribute),
+               offsetof(S, fold), offsetof(S, finish), offsetof(S, send)}),
+      words(10));
+  EXPECT_EQ(offsetof(S, members), 20U);
+  using T = parley_c_topology_functions;
+  EXPECT_EQ((Offsets{offsetof(T, struct_size), offsetof(T, create), offsetof(T, destroy),
+                     offsetof(T, clone), offsetof(T, encode), offsetof(T, tick),
+                     offsetof(T, on_token), offsetof(T, on_change), offsetof(T, parent)}),
+            words(9));
+  using L = parley_c_log;
+  EXPECT_EQ(
+      (Offsets{offsetof(L, struct_size), offsetof(L, message), offsetof(L, self),
+               offsetof(L, members), offsetof(L, followers), offsetof(L, compacted),
+               offsetof(L, committed), offsetof(L, last), offsetof(L, term), offsetof(L, entry),
+               offsetof(L, saved), offsetof(L, append), offsetof(L, truncate), offsetof(L, save),
+               offsetof(L, send), offsetof(L, commit), offsetof(L, lead), offsetof(L, follow),
+               offsetof(L, fetch_state)}),
+      words(19));
+  using B = parley_c_backend_functions;
+  EXPECT_EQ(
+      (Offsets{offsetof(B, struct_size), offsetof(B, create), offsetof(B, destroy),
+               offsetof(B, clone), offsetof(B, encode), offsetof(B, start), offsetof(B, campaign),
+               offsetof(B, propose), offsetof(B, receive), offsetof(B, tick)}),
+      words(10));
+}
+
 const std::string minimal = "abi=1\nkind=disseminator\nname=first\nversion=1\nsummary=a=b\n";
 
 std::string refusal_of(const std::string& manifest) {
@@ -103,10 +139,38 @@ TEST(CInterfaceTest, AWrongManifestIsRefusedWithItsLine) {
   EXPECT_THAT(refusal_of(minimal + "guarantee=authenticates"),
               HasSubstr("of the kind disseminator"));
   EXPECT_THAT(refusal_of("abi=1\nkind=store\n"), HasSubstr("authenticator, disseminator, object"));
-  EXPECT_THAT(refusal_of("abi=3\nnew_key=1\n"), HasSubstr("use a newer Parley"));
+  EXPECT_THAT(refusal_of("abi=4\nnew_key=1\n"), HasSubstr("use a newer Parley"));
   EXPECT_THAT(refusal_of(minimal + std::string(70'000, '\n')), HasSubstr("at most 65536 bytes"));
   for (std::size_t size = 0; size <= minimal.find("summary=") + 8; ++size) {
     EXPECT_NE(refusal_of(minimal.substr(0, size)), "") << size;
+  }
+}
+
+std::string manifest_of(const std::string& kind, const std::string& more) {
+  return "abi=3\nkind=" + kind + "\nname=probe\nversion=1\nsummary=A probe.\n" + more;
+}
+
+TEST(CInterfaceTest, AManifestDeclaresOnlyWhatItsKindAndAbiHave) {
+  std::string many_notes;
+  for (int i = 0; i <= 64; ++i) many_notes += "note=n" + std::to_string(i) + "|Help.\n";
+  const std::pair<std::string, std::string> cases[] = {
+      {manifest_of("disseminator", "guarantee=relays\nguarantee=takes_target"), ""},
+      {manifest_of("topology", "guarantee=relays\nguarantee=folds_once"), ""},
+      {manifest_of("backend", "guarantee=reconfigures\nnote=won|Help."), ""},
+      {manifest_of("authenticator", "guarantee=folds_once"), "of the kind authenticator"},
+      {manifest_of("topology", "guarantee=reconfigures"), "of the kind topology"},
+      {manifest_of("backend", "guarantee=relays"), "of the kind backend"},
+      {manifest_of("backend", "fault_model=byzantine"), "the fault_model crash"},
+      {manifest_of("object", "note=won"), "NAME|HELP"},
+      {manifest_of("object", "note=Won|Help."), "snake_case"},
+      {manifest_of("object", "note=won|Help.\nnote=won|Help."), "a new note name"},
+      {manifest_of("object", many_notes), "at most 64 notes"},
+      {minimal + "note=won|Help.", "abi=3 as the first line"},
+      {"abi=2\nkind=topology", "abi=3 as the first line"},
+      {"abi=2\nkind=backend", "abi=3 as the first line"}};
+  for (const auto& [manifest, refusal] : cases) {
+    EXPECT_EQ(refusal_of(manifest).empty(), refusal.empty()) << manifest;
+    EXPECT_THAT(refusal_of(manifest), HasSubstr(refusal)) << manifest;
   }
 }
 
@@ -171,6 +235,60 @@ TEST(CInterfaceTest, PrincipalsInAnEncodedStateAreRenamed) {
   Reader outer{bytes};
   Reader inner{outer.bytes()};
   EXPECT_EQ(inner.principals(3), PrincipalSet{PrincipalId{2}});
+}
+
+TEST(CInterfaceTest, TheBuildsOfAPluginShareOneCounterForANote) {
+  parley_c_disseminator_functions table = first_candidate();
+  table.create = [](std::uint32_t, const parley_c_config* config) -> void* {
+    const parley_c_note* note = config->note(config, "made");
+    note->count(note, 5);
+    note->log(note, nullptr);
+    return new std::uint32_t{1};
+  };
+  const auto facts =
+      std::get<PluginFacts>(parse_c_manifest(manifest_of("disseminator", "note=made|Help.")));
+  EXPECT_THAT(facts.notes, ElementsAre(PluginNote{"probe_made", "", "Help."}));
+  const CNote& note = declare_c_note(facts.kind, facts.notes.at(0));
+  const std::uint64_t before = note.total;
+  for (int build = 0; build < 2; ++build) {
+    const auto plugin = std::get<Plugin>(adapt_c_plugin(facts, &table));
+    static_cast<const DisseminatorFactory*>(plugin.factory.get())->create(PrincipalId{0}, {});
+  }
+  EXPECT_EQ(note.total, before + 12);
+  EXPECT_THAT(declared_c_notes(), testing::Contains(&note).Times(1));
+}
+
+TEST(CInterfaceTest, ATopologyNamesParentsFromItsSettings) {
+  const parley_c_topology_functions table{
+      .struct_size = sizeof table,
+      .create = [](const parley_c_config*) -> void* { return nullptr; },
+      .destroy = [](void*) {},
+      .clone = [](const void*) -> void* { return nullptr; },
+      .encode = [](const void*, parley_c_output*) {},
+      .tick = [](void*, parley_c_seat*) {},
+      .on_token = [](void*, parley_c_seat*, std::uint32_t, parley_c_bytes) {},
+      .parent =
+          [](const parley_c_config* config, std::uint32_t member, std::uint32_t) {
+            return (member - 1) / static_cast<std::uint32_t>(config->integer(config, "arity"));
+          }};
+  const auto facts =
+      std::get<PluginFacts>(parse_c_manifest(manifest_of("topology", "guarantee=relays")));
+  const auto plugin = std::get<Plugin>(adapt_c_plugin(facts, &table));
+  const auto& factory = *static_cast<const TopologyFactory*>(plugin.factory.get());
+  EXPECT_EQ(factory.parent(Config{{{"arity", std::int64_t{2}}}}, 5, 7), 2U);
+  EXPECT_TRUE(factory.folds_repeatedly());
+}
+
+TEST(CInterfaceTest, TheTextOfANoteCannotForgeOrFloodTheLog) {
+  NoteLines lines;
+  const SteadyClock::time_point start{};
+  EXPECT_EQ(lines.admit("a\nerror r1: \x1B[2J{}%n", start), "a\uFFFDerror r1: \uFFFD[2J{}%n");
+  EXPECT_EQ(lines.admit(std::string(5000, 'x').c_str(), start), std::string(400, 'x') + "...");
+  for (int i = 3; i < 10; ++i) EXPECT_EQ(lines.admit("x", start), "x");
+  EXPECT_EQ(lines.admit("x", start), "x (further lines of this minute are only counted)");
+  for (int i = 0; i < 60; ++i) EXPECT_FALSE(lines.admit("x", start + std::chrono::seconds{i}));
+  EXPECT_EQ(lines.admit("x", start + std::chrono::minutes{1}), "x (earlier lines left out: 60)");
+  EXPECT_EQ(lines.admit("x", start + std::chrono::minutes{1}), "x");
 }
 
 }  // namespace
