@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Runs a program as a child whose output is read under a time limit. The child and its
-// process group are gone when the report is there.
+// Runs a program as a child under limits of time and memory. The limits hold until the child has
+// exited, whatever it does with its output or its signals. The child and its process group have
+// been killed when the report is there.
 #pragma once
 
 #include <chrono>
@@ -24,12 +25,17 @@ struct ChildRequest {
   std::vector<std::string> arguments{};
   std::chrono::seconds time_limit{120};
   bool with_errors = false;        ///< Its stderr is part of the output.
-  std::uint64_t memory_limit = 0;  ///< Of its resident bytes. 0: none.
+  std::uint64_t memory_limit = 0;  ///< Of the resident bytes of its process group. 0: none.
   /// If set, the child reads this descriptor as its stdin, and inherits no other but the output.
   int input = -1;
 };
 
 ChildReport run_child(const ChildRequest& request);
+
+/// For a child that is about to run a stranger's code. The child is killed when its parent dies.
+/// Nothing that it starts can leave its process group, and so escape the limits, unless the system
+/// has no seccomp filters.
+void confine_to_parent();
 
 /// This executable again.
 inline ChildReport run_self(std::vector<std::string> arguments, std::chrono::seconds time_limit) {
