@@ -1,16 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/loader/elf_note.h"
 
-#include <elf.h>
-
 #include <algorithm>
-#include <cstring>
 #include <optional>
 
 #include "core/base/digest.h"
 #include "core/loader/c_manifest.h"
-
-#include "core/base/digest.h"
+#include "core/loader/elf_bytes.h"
 
 namespace parley {
 namespace {
@@ -29,19 +25,6 @@ constexpr const char* copy_again =
     "copy the file again under a temporary name, then rename it into place";
 constexpr const char* build_again = "build the plugin for this machine";
 constexpr const char* not_a_plugin = "build it with parley_add_plugin, or move it elsewhere";
-
-/// A structure that lies at `offset`; the bytes need not be aligned.
-template <class Structure>
-std::optional<Structure> read_at(ByteView file, std::uint64_t offset) {
-  if (offset > file.size() || file.size() - offset < sizeof(Structure)) return std::nullopt;
-  Structure structure;
-  std::memcpy(&structure, file.data() + offset, sizeof structure);
-  return structure;
-}
-
-bool inside(ByteView file, std::uint64_t offset, std::uint64_t size) {
-  return offset <= file.size() && size <= file.size() - offset;
-}
 
 RefusalGrounds truncated(const std::string& what, std::uint64_t offset, std::uint64_t size,
                          ByteView file) {
@@ -193,31 +176,18 @@ Grounds collect_notes(ByteView range, std::uint64_t alignment,
 }
 
 /// The initial bytes of an exported constant, or nullopt if there is none of that name.
-/// Precondition: check_sections passed.
 std::optional<ByteView> find_exported_data(ByteView file, std::string_view name) {
-  const Elf64_Ehdr header = *read_at<Elf64_Ehdr>(file, 0);
-  const auto section_at = [&](std::uint64_t index) {
-    if (index >= header.e_shnum) return Elf64_Shdr{};
-    return *read_at<Elf64_Shdr>(file, header.e_shoff + index * sizeof(Elf64_Shdr));
-  };
-  const auto content_of = [&](const Elf64_Shdr& section) {
-    if (section.sh_type == SHT_NOBITS || section.sh_type == SHT_NULL) return ByteView{};
-    return file.subspan(section.sh_offset, section.sh_size);
-  };
-  Elf64_Shdr table{};
-  for (std::uint64_t i = 0; i < header.e_shnum; ++i) {
-    if (section_at(i).sh_type == SHT_DYNSYM) table = section_at(i);
-  }
-  const std::string_view names = text_of(content_of(section_at(table.sh_link)));
+  const Elf64_Shdr table = elf_section_of_type(file, SHT_DYNSYM);
+  const std::string_view names = text_of(elf_content(file, elf_section(file, table.sh_link)));
   const std::string wanted = std::string{name} + '\0';
-  for (std::uint64_t at = 0; const auto entry = read_at<Elf64_Sym>(content_of(table), at);
+  for (std::uint64_t at = 0; const auto entry = read_at<Elf64_Sym>(elf_content(file, table), at);
        at += sizeof(Elf64_Sym)) {
     if (entry->st_shndx == SHN_UNDEF || entry->st_name > names.size()) continue;
     if (!names.substr(entry->st_name).starts_with(wanted)) continue;
-    const Elf64_Shdr section = section_at(entry->st_shndx);
+    const Elf64_Shdr section = elf_section(file, entry->st_shndx);
     const std::uint64_t offset = entry->st_value - section.sh_addr;
-    if (!inside(content_of(section), offset, entry->st_size)) return ByteView{};
-    return content_of(section).subspan(offset, entry->st_size);
+    if (!inside(elf_content(file, section), offset, entry->st_size)) return ByteView{};
+    return elf_content(file, section).subspan(offset, entry->st_size);
   }
   return std::nullopt;
 }
@@ -234,20 +204,13 @@ struct ContentSection {
 std::vector<ContentSection> content_sections(ByteView file) {
   const auto header = read_at<Elf64_Ehdr>(file, 0);
   if (!header) return {};
-  const auto section_at = [&](std::uint64_t number) {
-    return read_at<Elf64_Shdr>(file, header->e_shoff + number * sizeof(Elf64_Shdr));
-  };
-  const auto content_of = [&](const Elf64_Shdr& section) {
-    const bool whole = inside(file, section.sh_offset, section.sh_size);
-    return whole ? text_of(file.subspan(section.sh_offset, section.sh_size)) : std::string_view{};
-  };
-  const std::string_view names = content_of(section_at(header->e_shstrndx).value_or(Elf64_Shdr{}));
+  const std::string_view names = text_of(elf_content(file, elf_section(file, header->e_shstrndx)));
   std::vector<ContentSection> sections;
   for (std::uint64_t i = 0; i < header->e_shnum; ++i) {
-    const auto section = section_at(i);
-    if (!section || section->sh_type != SHT_PROGBITS || section->sh_name > names.size()) continue;
-    sections.push_back({names.substr(section->sh_name), content_of(*section),
-                        (section->sh_flags & SHF_ALLOC) != 0});
+    const Elf64_Shdr section = elf_section(file, i);
+    if (section.sh_type != SHT_PROGBITS || section.sh_name > names.size()) continue;
+    sections.push_back({names.substr(section.sh_name), text_of(elf_content(file, section)),
+                        (section.sh_flags & SHF_ALLOC) != 0});
   }
   return sections;
 }

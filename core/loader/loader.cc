@@ -129,14 +129,17 @@ void record_origin(Plugin& plugin, const PluginFile& file) {
   plugin.file = file.path;
   if (!file.load_copy) return;
   const std::filesystem::path copy = private_copy(file.path);
-  plugin.factory = {plugin.factory.get(),
-                    UsersFactory{plugin.factory, copy.empty() ? file.path : copy}};
+  set_loaded_file(plugin, copy.empty() ? file.path : copy);
   const auto content = read_plugin_file(file.path);
   if (const Bytes* bytes = std::get_if<Bytes>(&content))
     plugin.build = build_of(*file.facts, *bytes);
 }
 
 }  // namespace
+
+void set_loaded_file(Plugin& plugin, const std::filesystem::path& code) {
+  plugin.factory = {plugin.factory.get(), UsersFactory{plugin.factory, code}};
+}
 
 std::filesystem::path loaded_file_of_user(const Plugin& plugin) {
   const UsersFactory* const owner = std::get_deleter<UsersFactory>(plugin.factory);

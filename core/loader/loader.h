@@ -28,6 +28,7 @@ struct PluginFile {
   std::filesystem::path overrides{};        ///< The built-in plugin that it replaces, if any.
   std::string warning{};                    ///< To be shown when the plugin is loaded.
   bool load_copy = false;                   ///< Whether to map a copy (private_copy.h).
+  std::string checksum{};  ///< If set, a node loads only a file and libraries with this checksum.
 
   bool usable() const { return !refusal.has_value(); }
 };

@@ -2,8 +2,9 @@
 #include "core/loader/private_copy.h"
 
 #include <sys/mman.h>
-#include <unistd.h>
+#include <sys/stat.h>
 
+#include <fstream>
 #include <map>
 #include <mutex>
 
@@ -13,36 +14,37 @@
 
 namespace parley {
 
-std::filesystem::path private_copy(const std::filesystem::path& file) {
-  const auto read = read_plugin_file(file);
-  const Bytes* bytes = std::get_if<Bytes>(&read);
-  if (bytes == nullptr || !std::holds_alternative<PluginFacts>(read_plugin_facts(*bytes)))
-    return {};
-
-  // Such a plugin finds its own libraries relative to its real path.
-  const auto mentions = [&](const char* word) {
-    return text_of(*bytes).find(word) != std::string_view::npos;
-  };
-  if (mentions("$ORIGIN") || mentions("${ORIGIN}")) return {};
-
-  // The descriptors stay open, because the dynamic linker identifies a library by its path.
-  static std::mutex mutex;
-  static std::map<std::string, int> descriptors;
-  const std::lock_guard lock{mutex};
-  const std::string digest = to_hex(sha256(*bytes).bytes);
-  if (!descriptors.contains(digest)) {
-    const int descriptor = ::memfd_create(file.filename().c_str(), MFD_CLOEXEC);
-    if (descriptor < 0) return {};
-    if (::write(descriptor, bytes->data(), bytes->size()) != std::ssize(*bytes)) {
-      ::close(descriptor);
-      return {};
-    }
-    descriptors.emplace(digest, descriptor);
-  }
+std::filesystem::path new_memory_file(const std::filesystem::path& name) {
   // A debugger opens the same path, and /proc/self would then be the debugger.
   std::error_code error;
   const std::filesystem::path process = std::filesystem::canonical("/proc/self", error);
-  return error ? "" : process / "fd" / std::to_string(descriptors.at(digest));
+  // The descriptor stays open, because the dynamic linker identifies a library by its path.
+  const int descriptor = error ? -1 : ::memfd_create(name.filename().c_str(), MFD_CLOEXEC);
+  if (descriptor < 0 || ::fchmod(descriptor, S_IRUSR | S_IWUSR) != 0) return {};
+  return process / "fd" / std::to_string(descriptor);
+}
+
+bool write_memory_file(const std::filesystem::path& file, ByteView content) {
+  return (std::ofstream{file, std::ios::binary} << text_of(content)).flush().good();
+}
+
+bool mentions_origin(ByteView file) {
+  return text_of(file).find("$ORIGIN") != std::string_view::npos ||
+         text_of(file).find("${ORIGIN}") != std::string_view::npos;
+}
+
+std::filesystem::path private_copy(const std::filesystem::path& file) {
+  const auto read = read_plugin_file(file);
+  const Bytes* bytes = std::get_if<Bytes>(&read);
+  if (bytes == nullptr || !std::holds_alternative<PluginFacts>(read_plugin_facts(*bytes)) ||
+      mentions_origin(*bytes))
+    return {};
+  static std::mutex mutex;
+  static std::map<std::string, std::filesystem::path> copies;
+  const std::lock_guard lock{mutex};
+  std::filesystem::path& copy = copies[to_hex(sha256(*bytes).bytes)];
+  if (copy.empty() && !write_memory_file(copy = new_memory_file(file), *bytes)) copy.clear();
+  return copy;
 }
 
 }  // namespace parley

@@ -407,5 +407,122 @@ class UpgradeTest(CounterTest):
         add_one("meter")(hosts, 2)
 
 
+class ExactCodeTest(CounterTest):
+    """The meter gets its factor from code that the dynamic linker likes to share."""
+
+    def setUp(self) -> None:
+        super().setUp()
+        self.versions, self.total = itertools.count(1), 0
+        self.hosts.tables, self.hosts.served = table("meter", "'meter'"), ["meter"]
+        self.hosts.install_meter(NODES, "-DVERSION=0")
+        self.hosts.begin()
+        self.hosts.apply(0)
+
+    def source(self, name: str, text: str) -> str:
+        (self.hosts.folder / name).write_text(text)
+        return str(self.hosts.folder / name)
+
+    def library(self, name: str, text: str, *options: str) -> list[str]:
+        """Replaces the library, and returns the options that link it."""
+        folder = self.hosts.folder
+        run("cc", "-shared", "-fPIC", "-o", folder / "new", self.source("lib.cc", text), *options)
+        (folder / "new").rename(folder / f"lib{name}.so")
+        return [f"-L{folder}", "-Wl,--no-as-needed", f"-l{name}"]
+
+    def install(self, text: str, *options: str, name: str = "meter.so") -> None:
+        """`text` is C++ that defines factor()."""
+        header = self.source("factor.h", "#ifndef __cplusplus\nint factor(void);\n#endif\n")
+        source = self.source("factor.cc", '#include <dlfcn.h>\nextern "C" int factor();\n' + text)
+        macros = [f"-DVERSION={next(self.versions)}", "-DFACTOR=factor()", f"-include{header}"]
+        for index in NODES:
+            for old in (self.hosts.home(index) / "plugins").iterdir():
+                old.unlink()
+        self.hosts.install_meter(NODES, *macros, source, *options)
+        for index in NODES:
+            built = self.hosts.home(index) / "plugins/meter.so"
+            built.rename(built.with_name(name))
+
+    def expect_factor(self, factor: int, *words: str) -> int:
+        """Applies, and returns the revision."""
+        revision = int(json.loads(self.hosts.apply(0, "--json", *words))["revision"])
+        self.total += factor
+        self.assertEqual(ask(self.hosts.ports[1], "PARLEY.CALL meter tick"), f"total {self.total}.")
+        return revision
+
+    def expect_total_after_restarts(self) -> None:
+        self.hosts.restart(*NODES)
+        for index in NODES:
+            self.hosts.expect(index, "PARLEY.CALL meter read", f"total {self.total}.")
+
+    def test_a_new_build_shares_no_variable_and_no_library(self) -> None:
+        origin = "-Wl,-rpath,$ORIGIN/../.."
+        for factor in (2, 3):
+            self.install(
+                f"inline int fee = {factor};\n"
+                f"template <class T> T& rate() {{ static T value = {factor}; return value; }}\n"
+                "int factor() { return fee * rate<int>(); }"
+            )
+            self.expect_factor(factor * factor)
+        # This library stays the same, but its static data belongs to one build.
+        linking = self.library("sum", "int sum; int add(int more) { return sum += more; }")
+        for factor in (4, 5):
+            text = f"int add(int); int own = add({factor}); int factor() {{ return add(0); }}"
+            self.install(text, *linking, f"-Wl,-rpath,{self.hosts.folder}")
+            self.expect_factor(factor)
+        # This one changes behind another library, and has a soname and symbol versions.
+        revisions = []
+        for factor in (6, 7):
+            text = f"inline int cost = {factor}; int price() {{ return cost; }}"
+            inner = self.library("inner", text, "-Wl,-soname,libinner.so,--default-symver")
+            text = "int price(); int outer() { return price(); }"
+            linking = self.library("outer", text, *inner, "-Wl,-rpath,$ORIGIN")
+            self.install("int outer(); int factor() { return outer(); }", *linking, origin)
+            revisions.append(self.expect_factor(factor))
+        rollback = ["--revision", str(revisions[0])]
+        self.assertIn("put the earlier libraries back", self.hosts.apply(0, *rollback, status=78))
+        text = "inline int cost = 6; int price() { return cost; }"
+        self.library("inner", text, "-Wl,-soname,libinner.so,--default-symver")
+        self.expect_factor(6, *rollback)
+        self.expect_total_after_restarts()
+
+    def test_a_file_that_cannot_be_copied_is_upgraded_as_the_refusal_says(self) -> None:
+        def install(library: str, factor: int, name: str, *options: str) -> None:
+            self.library(library, f'extern "C" int fee() {{ return {factor}; }}')
+            text = (
+                f"inline int extra = {10 * factor};\n"
+                f'static void* opened = dlopen("$ORIGIN/../../lib{library}.so", RTLD_NOW);\n'
+                'int factor() { return extra + ((int (*)())dlsym(opened, "fee"))(); }'
+            )
+            self.install(text, *options, name=name)
+
+        install("first", 2, "meter.so")
+        self.expect_factor(22)
+        install("first", 3, "meter.so")
+        refusal = self.hosts.apply(0, status=78)
+        self.assertRegex(refusal, r"needs \S*libfirst.so .* give the new file a name")
+        self.assertRegex(refusal, r"needs \S*meter.so .* give the new file a name")
+        install("second", 3, "meter2.so")
+        self.assertIn("-fno-gnu-unique", self.hosts.apply(0, status=78))
+        install("second", 3, "meter2.so", "-fno-gnu-unique")
+        self.expect_factor(33)
+        self.expect_total_after_restarts()
+
+    def test_a_trial_counts_and_ends_the_processes_that_a_plugin_starts(self) -> None:
+        lock = self.source("lock", "")
+        self.install(
+            "#include <fcntl.h>\n#include <stdlib.h>\n#include <string.h>\n"
+            "#include <sys/file.h>\n#include <unistd.h>\n"
+            "int factor() {\n"
+            f'  close(1), close(2), flock(open("{lock}", O_RDONLY), LOCK_EX);\n'
+            "  if (fork() == 0) setsid(), memset(malloc(640 << 20), 1, 640 << 20);\n"
+            "  return sleep(100);\n"
+            "}"
+        )
+        self.assertRegex(self.hosts.apply(0, status=78), r"used more than 51\d MiB while running")
+        run("flock", "--timeout", 50, lock, "true")
+        self.install("int factor() { return 2; }")
+        self.expect_factor(2)
+
+
 if __name__ == "__main__":
     run_tests()

@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "core/loader/elf_links.h"
 #include "core/loader/elf_note.h"
 
 #include <elf.h>
@@ -63,27 +64,39 @@ Bytes library_with(std::string_view text) {
 }
 
 /// The smallest shared object that exports a manifest: a table with one symbol, and one section for
-/// the symbol's name and the text.
+/// the symbol's name and the text. It also needs a version of a library.
 Bytes library_exporting(std::string_view manifest) {
   constexpr std::string_view name{"parley_c_manifest\0", 18};
   Elf64_Ehdr header = library_header();
   header.e_shoff = sizeof(Elf64_Ehdr);
   header.e_shentsize = sizeof(Elf64_Shdr);
-  header.e_shnum = 2;
+  header.e_shnum = 4;
   const Elf64_Shdr table{.sh_type = SHT_DYNSYM,
-                         .sh_offset = sizeof(Elf64_Ehdr) + 2 * sizeof(Elf64_Shdr),
+                         .sh_offset = sizeof(Elf64_Ehdr) + 4 * sizeof(Elf64_Shdr),
                          .sh_size = sizeof(Elf64_Sym),
                          .sh_link = 1};
   const Elf64_Shdr data{.sh_type = SHT_PROGBITS,
                         .sh_offset = table.sh_offset + table.sh_size,
                         .sh_size = name.size() + manifest.size()};
+  const Elf64_Shdr dynamic{.sh_type = SHT_DYNAMIC,
+                           .sh_offset = data.sh_offset + data.sh_size,
+                           .sh_size = sizeof(Elf64_Dyn),
+                           .sh_link = 1};
+  const Elf64_Shdr versions{.sh_type = SHT_GNU_verneed,
+                            .sh_offset = dynamic.sh_offset + dynamic.sh_size,
+                            .sh_size = sizeof(Elf64_Verneed),
+                            .sh_link = 1};
   Bytes file;
   append(file, header);
   append(file, table);
   append(file, data);
+  append(file, dynamic);
+  append(file, versions);
   append(file, Elf64_Sym{.st_shndx = 1, .st_value = name.size(), .st_size = manifest.size()});
   Writer(file).raw(view_of(name));
   Writer(file).raw(view_of(manifest));
+  append(file, Elf64_Dyn{.d_tag = DT_NEEDED});
+  append(file, Elf64_Verneed{});
   return file;
 }
 
@@ -106,6 +119,9 @@ bool lies_in(std::string_view text, ByteView file) {
 }  // namespace
 
 int fuzz_elf_note(ByteView bytes) {
+  if (read_links(bytes) &&
+      relinked(bytes, {{"parley_c_manifest", "/a/path"}}).size() <= bytes.size())
+    return 5;
   const auto note = find_plugin_note(bytes);
   const auto* text = std::get_if<std::string_view>(&note);
   if (text != nullptr && !lies_in(*text, bytes)) return 2;

@@ -12,8 +12,10 @@
 #include "apps/host/revision/base_comment.h"
 #include "apps/host/revision/founding_key.h"
 #include "apps/host/revision/settings.h"
+#include "apps/host/startup/build_files.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/host_directories.h"
+#include "apps/host/startup/isolated_builds.h"
 #include "apps/host/startup/pinned_builds.h"
 #include "apps/host/storage/local_record.h"
 #include "core/loader/sha256.h"
@@ -50,16 +52,19 @@ std::vector<PluginKey> named_plugins(const DeploymentReading& reading, const Plu
   return keys;
 }
 
-/// Why the plugins must not be loaded, with one line for each; empty if they may.
-std::string objections_to(const std::vector<PluginKey>& wanted, const PluginScan& scan,
+/// Why the plugins must not be loaded, with one line for each; empty if they may. A file that is
+/// to be admitted gets its checksum first, so that nothing else can be loaded in its place.
+std::string objections_to(const std::vector<PluginKey>& wanted, PluginScan& scan,
                           const DeploymentReading& reading, const OpenOptions& options,
                           const std::map<std::string, std::string>& missing_builds) {
   std::string lines;
   for (const auto& [kind, name] : std::set<PluginKey>{wanted.begin(), wanted.end()}) {
-    const PluginFile& file = *scan.find(kind, name);
+    PluginFile& file =
+        scan.files[static_cast<std::size_t>(scan.find(kind, name) - scan.files.data())];
     if (const auto why = missing_builds.find(plugin_key(kind, name)); why != missing_builds.end()) {
       lines += why->second + '\n';
     } else if (options.admit && file.load_copy) {
+      file.checksum = read_build(file.path).checksum();
       const Status admitted = options.admit(file, *reading.deployment);
       if (!admitted) lines += admitted.error().message + '\n';
     }
@@ -83,7 +88,7 @@ std::variant<LoadedPlugins, int> load_named(std::vector<PluginKey> wanted, const
     for (const auto& [store, number] : record.stores) wanted.emplace_back(PARLEY_KIND_STORE, store);
   }
   if (options.exploration) wanted.emplace_back(PARLEY_KIND_AUTHENTICATOR, "ideal");
-  LoadedPlugins plugins = options.load ? options.load(scan, wanted) : load_plugins(scan, wanted);
+  LoadedPlugins plugins = options.load ? options.load(scan, wanted) : load_isolated(scan, wanted);
   if (options.problems == nullptr) {
     say_what_is_wrong(plugins, options.json);
   } else {

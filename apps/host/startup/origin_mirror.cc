@@ -5,6 +5,7 @@
 #include <map>
 #include <mutex>
 
+#include "core/loader/plugin_file.h"
 #include "core/loader/private_copy.h"
 
 namespace parley {
@@ -62,7 +63,9 @@ class OriginMirrors {
 std::filesystem::path with_libraries_of(const std::filesystem::path& folder,
                                         const std::filesystem::path& kept) {
   static OriginMirrors mirrors;
-  return private_copy(kept).empty() ? mirrors.place(folder, kept) : kept;
+  const auto content = read_plugin_file(kept);
+  const Bytes* const bytes = std::get_if<Bytes>(&content);
+  return bytes != nullptr && mentions_origin(*bytes) ? mirrors.place(folder, kept) : kept;
 }
 
 }  // namespace parley

@@ -13,8 +13,10 @@
 #include "apps/checkers/trace/config_codec.h"
 #include "apps/host/os/child.h"
 #include "apps/host/os/log.h"
+#include "apps/host/startup/build_files.h"
+#include "apps/host/startup/isolated_builds.h"
+#include "apps/host/startup/mapped_libraries.h"
 #include "core/loader/own_prefix.h"
-#include "core/loader/private_copy.h"
 #include "core/text/text.h"
 
 namespace parley {
@@ -25,13 +27,15 @@ constexpr std::uint64_t trial_memory = std::uint64_t{512} << 20;
 /// A state adds a second for each so many bytes, and several times its size in memory.
 constexpr std::uint64_t state_bytes_per_second = std::uint64_t{16} << 20;
 constexpr std::uint64_t memory_per_state_byte = 16;
+/// The child reads the plugin and its libraries, and makes relinked copies of them.
+constexpr std::uint64_t memory_per_code_byte = 4;
 
 Bytes encoded_config(const Config& config) {
   return to_bytes(written([&](Writer& out) { write_config(out, config); }));
 }
 
 Bytes content_of_plugin(const Plugin& plugin) {
-  const std::filesystem::path copy = loaded_file_of_user(plugin);
+  const std::filesystem::path copy = find_loaded_build(plugin.build).value_or(LoadedBuild{}).image;
   std::ostringstream content;
   content << std::ifstream{copy.empty() ? plugin.file : copy.string(), std::ios::binary}.rdbuf();
   return to_bytes(view_of(content.view()));
@@ -60,6 +64,43 @@ std::string last_trial_line(const std::string& output) {
   return printable(rest.substr(0, rest.find('\n')));
 }
 
+/// Why this process would give the build other files than the child has mapped; empty if not.
+std::string conflicts_of_trial(const ChildReport& report, const PluginFile& file,
+                               const std::string& build) {
+  const bool is_loaded = find_loaded_build(build).has_value();
+  const std::string prefix = std::string{trial_line_prefix} + std::string{trial_maps};
+  std::string conflicts;
+  std::istringstream lines{report.output};
+  for (std::string line; std::getline(lines, line);) {
+    if (!line.starts_with(prefix)) continue;
+    const std::filesystem::path mapped = line.substr(prefix.size());
+    if (is_loaded && mapped == file.path) continue;
+    if (const std::string why = conflict_with_mapped(mapped, is_loaded); !why.empty())
+      conflicts += (conflicts.empty() ? "" : ". Also, ") + printable(why);
+  }
+  return conflicts;
+}
+
+/// Empty if the trial has passed.
+std::string failure_of_trial(const ChildReport& report) {
+  const std::string last = last_trial_line(report.output);
+  const std::string stage = last == trial_passed ? "exiting" : last;
+  if (!report.failure.empty()) return "it " + report.failure + " while " + stage;
+  if (last == trial_passed) return {};
+  return last.starts_with("it ") ? last : "it exited while " + stage;
+}
+
+/// A process loads each build once, so the build keeps the libraries that it had then.
+bool has_changed_libraries(const PluginFile& file, const std::string& build) {
+  const std::optional<LoadedBuild> loaded = find_loaded_build(build);
+  return loaded && loaded->checksum != file.checksum;
+}
+
+constexpr std::string_view changed_libraries =
+    "its libraries have changed since this node loaded this build, so a restart would run other "
+    "code than the node does; put the earlier libraries back, or give the plugin a new version "
+    "and apply it";
+
 ChildReport run_with_input(ChildRequest child, ByteView input) {
   child.input = ::memfd_create("trial", MFD_CLOEXEC);
   const bool is_ready =
@@ -79,17 +120,20 @@ Status PluginTrials::pass(const PluginFile& file, const std::string& build,
     return each.kind != kind || each.use->name != file.facts->name;
   });
   // A deployment names a compiled ADO by its source.
-  if (uses.empty() && !passed_.contains(build)) {
+  if (uses.empty() && !passed_.contains(file.checksum)) {
     if (Status tried = run(file, {.build = build}, deployment.data_dir); !tried) return tried;
-    passed_.insert(build);
+    passed_.insert(file.checksum);
   }
   for (const UsedPlugin& use : uses) {
     const auto [before, earlier] = running_use(running_.get(), use);
     const bool is_running = earlier != nullptr && earlier->build == build;
     revision::TrialRequest request{.build = build, .config = encoded_config(use.use->config)};
-    const std::string id = (earlier == nullptr ? "" : earlier->build) + ' ' + build + ' ' +
+    const std::string id = (earlier == nullptr ? "" : earlier->build) + ' ' + file.checksum + ' ' +
                            (use.object == nullptr ? "" : use.object->name) + ' ' +
                            std::string{text_of(request.config)};
+    if (is_running && has_changed_libraries(file, build) && warned_.insert(file.checksum).second)
+      log_warning("plugins",
+                  fmt::format("{}: {}", plugin_key(kind, use.use->name), changed_libraries));
     if ((is_running && before.use->config == use.use->config) || passed_.contains(id)) continue;
     if (use.object != nullptr) {
       request.members = use.object->membership.members;
@@ -130,6 +174,12 @@ Status PluginTrials::run(const PluginFile& file, revision::TrialRequest request,
                          const std::filesystem::path& data_dir) const {
   const std::string plugin =
       plugin_key(static_cast<parley_kind>(file.facts->kind), file.facts->name);
+  const auto refusal = [&](std::string_view why) {
+    return Error{ErrorCode::Configuration,
+                 fmt::format("{} ({}) {}", plugin, file.path.string(), why)};
+  };
+  if (has_changed_libraries(file, request.build))
+    return refusal(fmt::format("cannot be applied: {}", changed_libraries));
   const std::filesystem::path program = this->program();
   std::error_code ignored;
   if (!std::filesystem::exists(program, ignored)) {
@@ -140,22 +190,21 @@ Status PluginTrials::run(const PluginFile& file, revision::TrialRequest request,
   request.file = file.path;
   request.directory = data_dir / ("trial." + std::to_string(::getpid()));
   const std::uint64_t state_bytes = request.state ? request.state->size() : 0;
+  std::uint64_t code_bytes = request.earlier_file.size();
+  for (const BuildFile& each : read_build(file.path).files) code_bytes += each.content.size();
   const ChildReport report = run_with_input(
       {.program = program,
        .arguments = {"__trial"},
        .time_limit = trial_time + std::chrono::seconds{state_bytes / state_bytes_per_second},
        .with_errors = true,
-       .memory_limit = trial_memory + memory_per_state_byte * state_bytes},
+       .memory_limit =
+           trial_memory + memory_per_state_byte * state_bytes + memory_per_code_byte * code_bytes},
       revision::encode_fields(request));
   std::filesystem::remove_all(request.directory, ignored);
-  const std::string last = last_trial_line(report.output);
-  if (report.failure.empty() && last == trial_passed) return {};
-  const std::string how = !report.failure.empty()   ? "it " + report.failure + " while " + last
-                          : last.starts_with("it ") ? last
-                                                    : "it exited while " + last;
-  return Error{ErrorCode::Configuration,
-               fmt::format("{} ({}) failed its trial in a child process: {}", plugin,
-                           file.path.string(), how)};
+  if (const std::string how = failure_of_trial(report); !how.empty())
+    return refusal("failed its trial in a child process: " + how);
+  const std::string conflicts = conflicts_of_trial(report, file, request.build);
+  return conflicts.empty() ? Status{} : refusal("cannot be applied: " + conflicts);
 }
 
 }  // namespace parley

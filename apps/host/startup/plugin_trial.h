@@ -25,7 +25,7 @@ struct TrialRequest {
   std::string build{};      ///< As in Plugin.
   std::string directory{};  ///< It is empty, and is deleted afterwards.
   Bytes config{};           ///< Empty: the plugin is only loaded.
-  Bytes earlier_file{};     ///< The content of the running build; empty if there is none.
+  Bytes earlier_file{};     ///< The running build as it is mapped; empty if there is none.
   Bytes earlier_config{};
   PrincipalSet members{};              ///< Of the object that a backend replicates,
   PrincipalSet clients{};              ///< and its gateways.
@@ -43,6 +43,8 @@ auto fields_of(MaybeConst<TrialRequest> auto& r) {
 /// The child announces each stage, and at last its verdict, in a line that begins with this.
 inline constexpr std::string_view trial_line_prefix = "parley trial: ";
 inline constexpr std::string_view trial_passed = "passed";
+/// A line that goes on with this names a file that the build has mapped from its own path.
+inline constexpr std::string_view trial_maps = "mapping ";
 
 /// The child's side. Returns its exit status.
 int run_plugin_trial();
@@ -58,8 +60,8 @@ class PluginTrials {
   void follow(std::shared_ptr<const Tables> running) { running_ = std::move(running); }
   void take_snapshots_from(SnapshotSource source) { snapshots_ = std::move(source); }
 
-  /// Tries the file with each setting that `deployment` gives it, unless the node runs it so. The
-  /// error names the plugin.
+  /// Tries the file with each setting that `deployment` gives it, unless the node runs it so. It
+  /// also fails if the node would run other code than the child did. The error names the plugin.
   Status pass(const PluginFile& file, const std::string& build, const Deployment& deployment);
 
   /// As RevisionLoader::try_examples. Any thread may call it.
@@ -74,6 +76,7 @@ class PluginTrials {
   std::shared_ptr<const Tables> running_;
   SnapshotSource snapshots_;
   std::set<std::string> passed_;  ///< The running build, the new one and its settings.
+  std::set<std::string> warned_;  ///< The checksums of running builds with changed libraries.
 };
 
 }  // namespace parley

@@ -2,10 +2,7 @@
 //
 // What the child process does with a new build of each kind of plugin.
 #include <fmt/core.h>
-#include <sys/mman.h>
 #include <sys/resource.h>
-#include <sys/stat.h>
-#include <unistd.h>
 
 #include <cstdio>
 #include <iostream>
@@ -14,6 +11,9 @@
 #include "apps/assembly/runners/role_runner.h"
 #include "apps/checkers/trace/config_codec.h"
 #include "apps/control/code/object_code.h"
+#include "apps/host/os/child.h"
+#include "apps/host/startup/isolated_builds.h"
+#include "apps/host/startup/mapped_libraries.h"
 #include "apps/host/startup/plugin_trial.h"
 #include "core/api/agent.h"
 #include "core/api/authenticator.h"
@@ -22,6 +22,7 @@
 #include "core/api/disseminator.h"
 #include "core/api/program.h"
 #include "core/api/store.h"
+#include "core/loader/private_copy.h"
 #include "core/loader/sha256.h"
 #include "core/pool/role_machine.h"
 
@@ -259,26 +260,39 @@ Config decoded_config(ByteView bytes) {
 }
 
 std::variant<Plugin, PluginRefusal> load_for_trial(const std::filesystem::path& path) {
-  PluginScan scan{{scan_plugin(path)}, {}};
-  PluginFile& file = scan.files.front();
+  PluginFile file = scan_plugin(path);
   if (file.refusal) return PluginRefusal{path, *file.refusal};
   file.load_copy = true;
-  const LoadedPlugins loaded = load_plugins(scan);
-  if (!loaded.refusals.empty()) return loaded.refusals.front();
-  return *loaded.catalogue.find(static_cast<parley_kind>(file.facts->kind), file.facts->name);
+  return load_isolated(file);
 }
 
 /// Nullopt also if that build needs its own path, to find its libraries.
 std::optional<TriedBuild> load_earlier_build(const revision::TrialRequest& request) {
-  const Bytes& content = request.earlier_file;
-  const int copy = content.empty() ? -1 : ::memfd_create("earlier", 0);
-  if (copy < 0 || ::fchmod(copy, S_IRWXU) != 0 ||
-      ::write(copy, content.data(), content.size()) != std::ssize(content))
-    return std::nullopt;
-  const auto loaded = load_for_trial("/proc/self/fd/" + std::to_string(copy));
+  const std::filesystem::path copy = new_memory_file("earlier");
+  if (!write_memory_file(copy, request.earlier_file)) return std::nullopt;
+  const auto loaded = load_for_trial(copy);
   const Plugin* const plugin = std::get_if<Plugin>(&loaded);
   if (plugin == nullptr) return std::nullopt;
   return TriedBuild{*plugin, decoded_config(request.earlier_config)};
+}
+
+std::string try_by_kind(const Trial& trial) {
+  constexpr std::array by_kind{&try_authenticator, &try_disseminator, &try_topology,
+                               &try_backend,       &try_store,        &try_program,
+                               &try_object,        &try_component};
+  return by_kind.at(trial.build.plugin.descriptor->kind - PARLEY_KIND_AUTHENTICATOR)(trial);
+}
+
+std::string try_beside_earlier_build(Trial& trial) {
+  const auto kind = trial.build.plugin.descriptor->kind;
+  const bool compares = kind == PARLEY_KIND_AUTHENTICATOR || kind == PARLEY_KIND_STORE ||
+                        kind == PARLEY_KIND_COMPONENT;
+  if (!compares || trial.request.earlier_file.empty()) return {};
+  announce_stage("loading the running build");
+  trial.earlier = load_earlier_build(trial.request);
+  std::error_code ignored;
+  std::filesystem::remove_all(trial.request.directory, ignored);
+  return try_by_kind(trial);
 }
 
 std::string try_plugin(const revision::TrialRequest& request) {
@@ -288,12 +302,15 @@ std::string try_plugin(const revision::TrialRequest& request) {
     return "it cannot be loaded: " + refusal->message();
   const Plugin& plugin = std::get<Plugin>(loaded);
   if (plugin.build != request.build) return "it was replaced meanwhile; repeat the command";
-  if (request.config.empty()) return {};
-  const Trial trial{request, {plugin, decoded_config(request.config)}, load_earlier_build(request)};
-  constexpr std::array by_kind{&try_authenticator, &try_disseminator, &try_topology,
-                               &try_backend,       &try_store,        &try_program,
-                               &try_object,        &try_component};
-  return by_kind.at(plugin.descriptor->kind - PARLEY_KIND_AUTHENTICATOR)(trial);
+  Trial trial{request, {plugin}, std::nullopt};
+  if (!request.config.empty()) {
+    trial.build.config = decoded_config(request.config);
+    if (std::string why = try_by_kind(trial); !why.empty()) return why;
+  }
+  // The running build is not loaded yet, so these are the new build's.
+  for (const std::filesystem::path& file : mapped_in_place())
+    announce_stage(std::string{trial_maps} + file.string());
+  return try_beside_earlier_build(trial);
 }
 
 }  // namespace
@@ -301,6 +318,7 @@ std::string try_plugin(const revision::TrialRequest& request) {
 int run_plugin_trial() {
   const rlimit no_core{0, 0};
   ::setrlimit(RLIMIT_CORE, &no_core);
+  confine_to_parent();
   std::ostringstream input;
   input << std::cin.rdbuf();
   const auto request = revision::decode_fields<revision::TrialRequest>(view_of(input.view()));

@@ -9,6 +9,7 @@
 
 #include "apps/control/revision/plugin_pin.h"
 #include "apps/host/os/replace_file.h"
+#include "apps/host/startup/isolated_builds.h"
 #include "core/loader/plugin_file.h"
 #include "core/loader/private_copy.h"
 #include "core/loader/sha256.h"
@@ -43,22 +44,21 @@ LoadedPlugins ReloadableDeployment::load(const PluginScan& scan,
       all.catalogue.add(same->plugin);
       continue;
     }
-    if (file->load_copy) found.copy = private_copy(file->path);
     // For a path that it has loaded before, the dynamic linker would return the old code.
-    if (found.copy.empty() && std::ranges::count(files_, found.path, &LoadedFile::path) > 0) {
+    if (!file->load_copy && std::ranges::count(files_, found.path, &LoadedFile::path) > 0) {
       all.refusals.push_back(
           {found.path,
            {RefusalReason::ChangedSinceScan, "the file of " + key.second + " that is loaded",
-            "a different one",
-            "this plugin is loaded from its own path, so give the new build another file name, "
-            "and remove the old file"}});
+            "a different one", "restart the node, because a built-in plugin has been replaced"}});
       continue;
     }
-    const LoadedPlugins one = load_plugins(scan, std::span{&key, 1});
+    const LoadedPlugins one = load_isolated(scan, std::span{&key, 1});
     all.refusals.insert(all.refusals.end(), one.refusals.begin(), one.refusals.end());
     all.warnings.insert(all.warnings.end(), one.warnings.begin(), one.warnings.end());
     if (const Plugin* plugin = one.catalogue.find(key.first, key.second)) {
       found.plugin = *plugin;
+      // The file may have been replaced since it was read above.
+      if (file->load_copy) found.digest = digest_of_plugin(loaded_file_of_user(*plugin));
       all.catalogue.add(*plugin);
       files_.push_back(std::move(found));
     }
@@ -85,7 +85,7 @@ Result<Bytes> ReloadableDeployment::content_of_build(const std::string& pin) con
   for (const LoadedFile& file : files_) {
     if (revision::pin_of(file.plugin) != pin) continue;
     std::ostringstream content;
-    content << std::ifstream{file.copy.empty() ? file.path : file.copy, std::ios::binary}.rdbuf();
+    content << std::ifstream{loaded_file_of_user(file.plugin), std::ios::binary}.rdbuf();
     if (to_hex(sha256(view_of(content.view())).bytes) == revision::PluginPin::parse(pin).digest)
       return to_bytes(view_of(content.view()));
   }

@@ -45,7 +45,6 @@ class ReloadableDeployment {
     PluginKey key;
     std::filesystem::path path;
     Digest digest;
-    std::filesystem::path copy{};  ///< Of private_copy. Empty: the file itself is mapped.
     Plugin plugin{};
   };
 

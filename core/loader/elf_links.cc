@@ -1,0 +1,104 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "core/loader/elf_links.h"
+
+#include <algorithm>
+
+#include "core/loader/elf_bytes.h"
+
+namespace parley {
+namespace {
+
+/// Calls `visit` with each entry of a section that is an array, and with its offset in the file.
+template <class Entry, class Visit>
+void for_each_entry(ByteView file, const Elf64_Shdr& section, Visit visit) {
+  for (std::uint64_t at = 0; const auto entry = read_at<Entry>(elf_content(file, section), at);
+       at += sizeof(Entry))
+    visit(*entry, section.sh_offset + at);
+}
+
+template <class Structure>
+void write_at(Bytes& file, std::uint64_t offset, const Structure& structure) {
+  file.resize(std::max(file.size(), offset + sizeof structure));
+  std::memcpy(file.data() + offset, &structure, sizeof structure);
+}
+
+/// The string table has no room for longer names, so they get a segment behind all others. That
+/// needs a longer table of segments, which is appended too. Returns the address of the strings.
+std::uint64_t append_segment(Bytes& file, std::string_view strings) {
+  constexpr std::uint64_t page = std::uint64_t{64} << 10;  // The largest of any processor.
+  const auto next_page = [](std::uint64_t size) { return (size + page - 1) / page * page; };
+  Elf64_Ehdr header = *read_at<Elf64_Ehdr>(file, 0);
+  const std::uint64_t start = next_page(file.size());
+  std::uint64_t address = 0;
+  std::uint64_t at = start;
+  for (std::uint64_t i = 0; i < header.e_phnum; ++i, at += sizeof(Elf64_Phdr)) {
+    auto old = read_at<Elf64_Phdr>(file, header.e_phoff + i * sizeof(Elf64_Phdr));
+    if (!old || old->p_type == PT_PHDR) old = Elf64_Phdr{};  // PT_PHDR names the old table.
+    if (old->p_type == PT_LOAD) address = std::max(address, next_page(old->p_vaddr + old->p_memsz));
+    write_at(file, at, *old);
+  }
+  const std::uint64_t size = at + sizeof(Elf64_Phdr) + strings.size() - start;
+  write_at(file, at, Elf64_Phdr{PT_LOAD, PF_R, start, address, address, size, size, page});
+  file.insert(file.end(), strings.begin(), strings.end());
+  header.e_phoff = start;
+  ++header.e_phnum;
+  write_at(file, 0, header);
+  return address + size - strings.size();
+}
+
+}  // namespace
+
+std::optional<ElfLinks> read_links(ByteView file) {
+  const Elf64_Shdr dynamic = elf_section_of_type(file, SHT_DYNAMIC);
+  if (dynamic.sh_type != SHT_DYNAMIC) return std::nullopt;
+  ElfLinks links;
+  for_each_entry<Elf64_Dyn>(file, dynamic, [&](Elf64_Dyn entry, std::uint64_t /*at*/) {
+    const std::string_view text = elf_string(file, dynamic, entry.d_un.d_val);
+    if (entry.d_tag == DT_NEEDED) links.needed.emplace_back(text);
+    if (entry.d_tag == DT_RPATH) links.rpath = text;
+    if (entry.d_tag == DT_RUNPATH) links.runpath = text;
+  });
+  const Elf64_Shdr symbols = elf_section_of_type(file, SHT_DYNSYM);
+  for_each_entry<Elf64_Sym>(file, symbols, [&](Elf64_Sym entry, std::uint64_t /*at*/) {
+    links.has_unique_symbols |= ELF64_ST_BIND(entry.st_info) == STB_GNU_UNIQUE;
+    if (entry.st_shndx != SHN_UNDEF) return;
+    const std::string_view name = elf_string(file, symbols, entry.st_name);
+    links.opens_libraries |= name == "dlopen" || name == "dlmopen";
+    links.asks_for_paths |= name == "dladdr" || name == "dladdr1" || name == "dlinfo";
+  });
+  return links;
+}
+
+Bytes relinked(ByteView file, const std::map<std::string, std::string>& paths) {
+  Bytes copy = to_bytes(file);
+  std::string strings;
+  for (const auto& [name, path] : paths) strings += path + '\0';
+  const Elf64_Shdr dynamic = elf_section_of_type(file, SHT_DYNAMIC);
+  // A name is an offset from the string table, which the linker follows beyond that table's end.
+  const auto first = append_segment(copy, strings) - elf_section(file, dynamic.sh_link).sh_addr;
+  const auto renamed = [&](std::uint64_t name) {
+    const auto found = paths.find(std::string{elf_string(file, dynamic, name)});
+    return found == paths.end() ? name : first + strings.find(found->second + '\0');
+  };
+  for_each_entry<Elf64_Dyn>(file, dynamic, [&](Elf64_Dyn entry, std::uint64_t at) {
+    if (entry.d_tag == DT_NEEDED) entry.d_un.d_val = renamed(entry.d_un.d_val);
+    if (entry.d_tag == DT_SONAME && !paths.empty()) entry.d_tag = DT_CHECKSUM;  // It is ignored.
+    write_at(copy, at, entry);
+  });
+  // The required symbol versions name their libraries once more.
+  const Elf64_Shdr versions = elf_section_of_type(file, SHT_GNU_verneed);
+  for (std::uint64_t at = 0; auto entry = read_at<Elf64_Verneed>(elf_content(file, versions), at);
+       at = entry->vn_next == 0 ? versions.sh_size : at + entry->vn_next) {
+    entry->vn_file = static_cast<Elf64_Word>(renamed(entry->vn_file));
+    write_at(copy, versions.sh_offset + at, *entry);
+  }
+  const Elf64_Shdr symbols = elf_section_of_type(file, SHT_DYNSYM);
+  for_each_entry<Elf64_Sym>(file, symbols, [&](Elf64_Sym entry, std::uint64_t at) {
+    if (ELF64_ST_BIND(entry.st_info) != STB_GNU_UNIQUE) return;
+    entry.st_info = static_cast<unsigned char>(ELF64_ST_INFO(STB_GLOBAL, entry.st_info));
+    write_at(copy, at, entry);
+  });
+  return copy;
+}
+
+}  // namespace parley
