@@ -37,6 +37,13 @@ std::string plugin_key_of(const records::Record& alias) {
   return key;
 }
 
+/// Whether plugins of this key's kind keep no state, and neither write nor interpret stored data.
+/// A topology is part of the code that a program's log records.
+bool replays_nothing(const std::string& key) {
+  const parley_kind kind = kind_named(std::string_view{key}.substr(0, key.find(' ')));
+  return kind == PARLEY_KIND_AUTHENTICATOR || kind == PARLEY_KIND_DISSEMINATOR;
+}
+
 Result<Bytes> read_kept_build(const FilePath& copy) {
   const Result<FileInput> kept = copy.system().open(copy.string());
   return kept ? kept->read(0, kept->size) : kept.error();
@@ -95,6 +102,35 @@ PluginPins KeptPlugins::pins_for(const revision::Document& document,
     }
   }
   return pins;
+}
+
+PluginPins KeptPlugins::rebuilt_for_start(const revision::Revision& stored,
+                                          const Installed& installed) const {
+  PluginPins builds;
+  for (const auto& entry : pins_for(stored.documents.back())) {
+    const auto& [key, pin] = entry;
+    const auto file = installed.find(key);
+    if (!replays_nothing(key) || file == installed.end() || !file->second.is_usable) continue;
+    const std::string& build = file->second.pin;
+    const Result<std::string> taken = taken_for(key, pin);
+    // An apply is moving the nodes to another build, one at a time.
+    const bool is_changing =
+        std::ranges::any_of(stored.documents, [&](const revision::Document& each) {
+          return each.plugins.contains(entry.first) && each.plugins.at(entry.first) != entry.second;
+        });
+    // An apply or a rollback has replaced this build, which a restart must not undo.
+    const bool was_replaced = !stored.is_first() && build != pin && has_copy(key, build);
+    if (taken && *taken != build && !is_changing && !was_replaced) builds[key] = build;
+  }
+  return builds;
+}
+
+KeptPlugins KeptPlugins::preferring(const PluginPins& builds) const {
+  KeptPlugins copy = *this;
+  for (const auto& [key, build] : builds) {
+    if (replays_nothing(key)) copy.preferred_.emplace(key, build);
+  }
+  return copy;
 }
 
 Result<std::string> KeptPlugins::taken_for(const std::string& key, const std::string& pin) const {
@@ -172,7 +208,9 @@ Result<FilePath> KeptPlugins::choose(const std::string& key, const std::string& 
   const auto found = installed.find(key);
   const Candidate* const own =
       found != installed.end() && found->second.is_usable ? &found->second : nullptr;
-  if (own != nullptr && own->pin == taken) return FilePath{};
+  if (own != nullptr &&
+      (own->pin == taken || (preferred_.contains(key) && preferred_.at(key) == own->pin)))
+    return FilePath{};
   std::string source;
   for (const FilePath& file : copies_of(key, taken)) {
     const std::optional<Candidate> copy = inspect(file);
@@ -210,6 +248,7 @@ Status KeptPlugins::keep(
       const std::string earlier = taken ? *taken : pin;
       const bool is_rebuilt = PluginPin::parse(earlier).is_foreign_to(PluginPin::parse(build)) &&
                               !PluginPin::parse(earlier).digest.empty();
+      if (pin == build && earlier != build) kept_alias(directory, key, pin).discard();
       // The aliases come first, because `choose` takes no kept build for another pin.
       for (const std::string& each : {is_rebuilt ? earlier : pin, pin}) {
         if (each == build) continue;
@@ -253,15 +292,21 @@ void KeptPlugins::drop_unused(const revision::Revision& revision) const {
     std::set<std::string> needed{
         records::Record{directory, records::Kind::PluginVersions}.path().string()};
     bool is_certain = true;
-    const auto add = [&](const PluginPins& pins) {
+    const auto add = [&](const PluginPins& pins, bool is_present = false) {
       for (const auto& [key, pin] : pins) {
         const Result<std::string> taken = taken_for(key, pin);
         is_certain = is_certain && taken.ok() && !pin.empty();
+        // A rollback returns to the pinned build, and not to one that a restart took in its place.
+        if (replays_nothing(key) && taken && kept_build(directory, key, pin).is_file() &&
+            !PluginPin::parse(pin).is_foreign_to(PluginPin::parse(*taken))) {
+          needed.insert(kept_build(directory, key, pin).string());
+          if (!is_present) continue;
+        }
         needed.insert(kept_alias(directory, key, pin).path().string());
         if (taken) needed.insert(kept_build(directory, key, *taken).string());
       }
     };
-    for (const revision::Document& document : revision.documents) add(pins_for(document));
+    for (const revision::Document& document : revision.documents) add(pins_for(document), true);
     for (const revision::Document& each : ProgramCodes::documents_in(directory)) add(each.plugins);
     for (const revision::PastRevision& past : revision::read_history(directory))
       add(past.plugins.value_or(PluginPins{}));

@@ -1,11 +1,12 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // A node keeps a copy of each build of a user's plugin that it runs, and starts with those copies,
-// whatever has happened to its plugin folder. It never takes native code from a peer. The folder
-// `plugins.kept` in its directory holds:
+// whatever has happened to its plugin folder. Only a plugin that replays nothing is taken from
+// there again. A node never takes native code from a peer. The folder `plugins.kept` in its
+// directory holds:
 //
 //   KIND.NAME.HASH.so    a build; HASH is of its pin
-//   KIND.NAME.HASH.pin   the build that the node has taken for a pin of no build that runs here
+//   KIND.NAME.HASH.pin   the build that the node has taken in place of the pinned one
 //   versions             the versions that it runs, for documents that do not pin them
 #pragma once
 
@@ -42,6 +43,11 @@ class KeptPlugins {
   /// the versions is damaged, their pins are empty, and `choose` refuses them.
   revision::PluginPins pins_for(const revision::Document& document,
                                 const Installed& offered = {}) const;
+  /// The installed builds that a start runs in place of those that `stored` pins.
+  revision::PluginPins rebuilt_for_start(const revision::Revision& stored,
+                                         const Installed& installed) const;
+  /// A copy whose `choose` also prefers these builds, if they are installed and replay nothing.
+  KeptPlugins preferring(const revision::PluginPins& builds) const;
   bool has_copy(const std::string& key, const std::string& pin) const;
   bool is_empty() const;
   /// The copies of the builds that the node has last run or taken, if they are missing or damaged.
@@ -75,6 +81,7 @@ class KeptPlugins {
   std::vector<FilePath> copies_of(const std::string& key, const std::string& pin) const;
 
   std::vector<FilePath> directories_;
+  revision::PluginPins preferred_;
 };
 
 }  // namespace parley

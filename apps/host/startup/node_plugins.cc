@@ -5,15 +5,31 @@
 #include "apps/host/startup/pinned_builds.h"
 
 namespace parley {
+namespace {
+
+KeptPlugins::Installed installed_in(const std::vector<std::filesystem::path>& folders) {
+  return installed_plugins(
+      scan_plugins(PluginSearchPath{folders, plugin_directories({}).built_in}));
+}
+
+}  // namespace
 
 void NodePlugins::prepare_start(std::vector<FilePath> directories,
                                 revision::SharedRevision stored) {
   kept_ = KeptPlugins{std::move(directories)};
   stored_ = std::move(stored);
+  if (takes_rebuilt_)
+    rebuilt_ = kept_.rebuilt_for_start(*stored_, installed_in(file_.plugin_folders()));
+}
+
+void NodePlugins::decline_rebuilt() {
+  takes_rebuilt_ = false;
+  rebuilt_.clear();
 }
 
 RevisionReader::Builds NodePlugins::builds() {
-  return {kept_, tables_ == nullptr, running_, std::bind_front(&NodePlugins::admit, this)};
+  return {kept_.preferring(rebuilt_), tables_ == nullptr, running_,
+          std::bind_front(&NodePlugins::admit, this)};
 }
 
 /// At a start, a trial is of use only if the node has something else to run.
@@ -29,7 +45,8 @@ Status NodePlugins::admit(const PluginFile& file, const Deployment& deployment) 
 void NodePlugins::pin_file(OpenOptions& options, bool takes_new_versions) {
   options.admit = std::bind_front(&NodePlugins::admit, this);
   const auto choose = pinned_builds(
-      kept_, file_.plugin_folders(), [=, this](const KeptPlugins::Installed& installed) {
+      kept_.preferring(rebuilt_), file_.plugin_folders(),
+      [=, this](const KeptPlugins::Installed& installed) {
         if (tables_ == nullptr)
           return kept_.pins_for(stored_->documents.back(),
                                 takes_new_versions ? installed : KeptPlugins::Installed{});
@@ -49,6 +66,7 @@ void NodePlugins::on_running(std::shared_ptr<const Tables> tables, revision::Sha
   tables_ = std::move(tables);
   stored_ = std::move(stored);
   running_ = std::move(builds);
+  rebuilt_.clear();
   trials_.follow(tables_);
   folders_ = file_.plugin_folders();
   stamp_.reset();
@@ -73,8 +91,7 @@ const std::vector<std::string>& NodePlugins::poll_unapplied() {
   // A file may also be meant to take the place of a built-in plugin.
   for (const UsedPlugin& each : used_plugins(tables_->deployment))
     builds.try_emplace(plugin_key(each.kind, each.use->name));
-  KeptPlugins::Installed installed =
-      installed_plugins(scan_plugins(PluginSearchPath{folders_, plugin_directories({}).built_in}));
+  KeptPlugins::Installed installed = installed_in(folders_);
   std::erase_if(installed, [](const auto& each) { return !each.second.is_usable; });
   unapplied_ = KeptPlugins::unapplied(builds, installed);
   return unapplied_;

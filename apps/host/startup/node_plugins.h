@@ -21,6 +21,10 @@ class NodePlugins {
   PluginTrials& trials() { return trials_; }
   /// `stored` is the revision in these directories of nodes.
   void prepare_start(std::vector<FilePath> directories, revision::SharedRevision stored);
+  /// The installed builds that the start takes in place of the kept ones.
+  const revision::PluginPins& rebuilt() const { return rebuilt_; }
+  /// The start goes on with the kept builds.
+  void decline_rebuilt();
 
   RevisionReader::Builds builds();
   /// Makes the deployment file open with the builds that the process runs, or would start with.
@@ -42,6 +46,8 @@ class NodePlugins {
 
   ReloadableDeployment& file_;
   KeptPlugins kept_{{}};
+  revision::PluginPins rebuilt_;  ///< Empty once the process runs.
+  bool takes_rebuilt_ = true;
   PluginTrials trials_;
   revision::SharedRevision stored_ = revision::revision_zero();
   std::shared_ptr<const Tables> tables_;  ///< Null before the start.

@@ -43,8 +43,10 @@ Result<revision::Contents> RevisionReader::read(const revision::Document& docume
   OpenOptions options = file_.revision_options();
   options.numbering = &numbering;
   if (is_new || document.is_proposal()) options.admit = builds_.admit;
+  // An apply may pin the very build that a restart has replaced.
   options.choose_builds = pinned_builds(
-      builds_.kept, file_.plugin_folders(), [&](const KeptPlugins::Installed& installed) {
+      is_new ? builds_.kept.preferring(document.plugins) : builds_.kept, file_.plugin_folders(),
+      [&](const KeptPlugins::Installed& installed) {
         if (!document.is_proposal())
           return builds_.kept.pins_for(
               document, builds_.takes_new_versions ? installed : KeptPlugins::Installed{});

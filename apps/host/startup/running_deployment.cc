@@ -156,6 +156,22 @@ std::variant<OpenedDeployment, int> RunningDeployment::open_file(std::string* pr
   return opening;
 }
 
+/// A faulty file must not keep a node down that has a build to run.
+void RunningDeployment::try_rebuilt_plugins() {
+  std::string builds;
+  for (const auto& [key, build] : plugins_.rebuilt())
+    builds +=
+        (builds.empty() ? "" : ", ") + key + ' ' + revision::PluginPin::parse(build).describe();
+  if (builds.empty()) return;
+  std::string problems;
+  std::string warnings;
+  if (std::holds_alternative<OpenedDeployment>(open_file(&problems, &warnings)))
+    return log_info("plugins", "starting with the installed file of " + builds);
+  plugins_.decline_rebuilt();
+  log_warning("plugins", "not starting with the installed file of " + builds + ": " +
+                             problems.substr(0, problems.find_last_not_of('\n') + 1));
+}
+
 std::variant<OpenedDeployment, int> RunningDeployment::open(const std::vector<std::string>& nodes,
                                                             std::string* problems,
                                                             std::string* warnings) {
@@ -163,6 +179,7 @@ std::variant<OpenedDeployment, int> RunningDeployment::open(const std::vector<st
     const auto stored = latest_revision(node_directories(named, nodes));
     plugins_.prepare_start(node_directories(named, nodes),
                            stored ? std::make_shared<const Revision>(*stored) : running_.revision);
+    try_rebuilt_plugins();
   }
   auto opening = open_file(problems, warnings);
   OpenedDeployment* const own = std::get_if<OpenedDeployment>(&opening);

@@ -74,6 +74,7 @@ class RunningDeployment final : public revision::RevisionSource {
   };
 
   std::variant<OpenedDeployment, int> open_file(std::string* problems, std::string* warnings);
+  void try_rebuilt_plugins();
   Result<StartChoice> choose(const OpenedDeployment* own, const std::vector<std::string>& nodes);
   Result<std::optional<OpenedDeployment>> open_chosen(const OpenedDeployment* own,
                                                       const std::vector<std::string>& nodes);

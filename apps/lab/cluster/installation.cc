@@ -90,6 +90,8 @@ Result<DeploymentVersion> Installation::open(const revision::Revision& revision,
                                              bool has_latest_code) {
   const Result<std::size_t> index = settings_index(cluster_.tables(), settings.values);
   if (!index) return index.error();
+  if (!has_started_ && cluster_.tables().has_users_plugins())
+    rebuilt_ = kept().rebuilt_for_start(revision, installed(revision.documents.back()));
   if (revision.is_first()) {
     const revision::Document& document = revision.documents.back();
     const std::vector<std::string>& known = cluster_.tables().sources().documents;
@@ -156,6 +158,7 @@ Status Installation::on_running(const Tables& tables, const revision::SharedRevi
   settings_ = settings;
   settings_index_ = *index;
   has_started_ = true;
+  rebuilt_.clear();
   const revision::Document& document = revision->documents.back();
   if (Status copied = revision->is_first() ? keep(document, at_start_.build) : Status{}; !copied)
     return copied;

@@ -44,7 +44,7 @@ class Installation {
 
  private:
   SimulatedMachine& machine() const { return cluster_.machine(node_); }
-  KeptPlugins kept() const { return KeptPlugins{{machine().directory()}}; }
+  KeptPlugins kept() const { return KeptPlugins{{machine().directory()}}.preferring(rebuilt_); }
   KeptPlugins::Installed installed(const revision::Document& document) const;
   /// All plugins of one document are of one build.
   Result<PluginBuild> choose(const revision::Document& document) const;
@@ -60,6 +60,7 @@ class Installation {
   std::size_t settings_index_ = at_start_.settings;
   std::optional<revision::PastRevision> first_;  ///< Revision 0, if this process has run it.
   bool has_started_ = false;
+  revision::PluginPins rebuilt_;                     ///< The installed builds that the start takes.
   revision::PluginPins opened_builds_;               ///< Of the last document that `open` has read,
   revision::PluginPins builds_;                      ///< and that the node runs.
   std::map<InstanceId, std::string> object_builds_;  ///< With which each object has started.
