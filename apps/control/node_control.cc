@@ -6,6 +6,7 @@
 #include "apps/control/backup/backup_monitor.h"
 #include "apps/control/code/object_codes.h"
 #include "apps/control/code/program_codes.h"
+#include "apps/control/code/result_exchange.h"
 #include "apps/control/disk_control.h"
 #include "apps/control/records/record_repair.h"
 #include "apps/control/recover/cluster_recovery.h"
@@ -42,6 +43,7 @@ void send_first_document(NodeEnvironment& environment, PrincipalId to, ByteView 
 NodeControl::NodeControl(NodeEnvironment& environment)
     : environment_(environment),
       codes_(std::make_unique<ObjectCodes>(environment)),
+      results_(std::make_unique<ResultExchange>(environment, codes_->peers(), *this)),
       programs_(std::make_unique<ProgramCodes>(environment)),
       losses_(std::make_unique<LostLogs>(environment)),
       recovery_(environment,
@@ -83,6 +85,7 @@ Status NodeControl::start() {
   PARLEY_ASSERT(disk_ == nullptr && !stop_began_);
   disk_ = std::make_unique<DiskControl>(environment_, health_);
   disk_->supervisor().start();
+  results_->follow_service();
   recovery_.start();
   health_.start();
   transfers_.start();
@@ -132,6 +135,7 @@ Status NodeControl::prepare(Reload& next) {
 void NodeControl::follow_service() {
   PARLEY_ASSERT(disk_ != nullptr);
   disk_->supervisor().follow_instances();
+  results_->follow_service();
   divergence_->follow_instances();
   is_reloading_ = false;
 }
@@ -139,7 +143,7 @@ void NodeControl::follow_service() {
 void NodeControl::on_frame(PrincipalId from, ByteView frame) {
   if (environment_.tables().deployment.revision == 0)
     send_first_document(environment_, from, frame);
-  if (losses_->on_frame(from, frame)) return;
+  if (losses_->on_frame(from, frame) || results_->on_frame(from, frame)) return;
   if (revisions_ == nullptr ||
       (!revisions_->on_frame(from, frame) && !cluster_recovery_->on_frame(from, frame)))
     health_.on_heartbeat(from, frame);

@@ -20,6 +20,7 @@ class LostLogs;
 class ObjectCodes;
 class ProgramCodes;
 class RejoinWatch;
+class ResultExchange;
 class StatusReporter;
 class StoreChecks;
 namespace records {
@@ -91,6 +92,7 @@ class NodeControl final : public PeerFilter {
  private:
   NodeEnvironment& environment_;
   std::unique_ptr<ObjectCodes> codes_;
+  std::unique_ptr<ResultExchange> results_;
   std::unique_ptr<ProgramCodes> programs_;
   std::unique_ptr<LostLogs> losses_;
   RecoveryMonitor recovery_;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "apps/service/adapted_commands.h"
+#include "apps/service/comparison/result_check.h"
 #include "apps/service/comparison/state_comparison.h"
 #include "apps/service/disk/space_claim.h"
 #include "apps/service/encoded_call.h"
@@ -407,10 +408,15 @@ void ObjectService::send(const SharedPending& pending, Duration left) {
   // The engine extends the timeout of an upload with each piece that it commits.
   const auto pieces = static_cast<int>(pending->ticket.round_trips - 1);
   const Duration extension = pieces * ObjectEngine::tick * ObjectEngine::piece_ticks;
-  driver_.request(request.instance, request.port, request.value, left + extension + answer_grace,
-                  [this, pending](std::optional<SharedBytes> value) {
-                    on_answer(pending, {std::move(value)});
-                  });
+  const Duration timeout = left + extension + answer_grace;
+  ServiceDriver::Answer take = [this, pending](std::optional<SharedBytes> value) {
+    on_answer(pending, {std::move(value)});
+  };
+  if (ResultCheck* check = request.port == port_call ? result_check(request.instance) : nullptr) {
+    check->request(request.value, timeout, std::move(take));
+  } else {
+    driver_.request(request.instance, request.port, request.value, timeout, std::move(take));
+  }
   pending->may_repeat = may_repeat;
   // A handover may begin at any time, but a large method is too costly to keep for that.
   const bool may_move =
@@ -494,6 +500,11 @@ ReplicaSupervisor* ObjectService::supervisor_of(InstanceId object) const {
 StateComparison* ObjectService::comparison(InstanceId object) const {
   const ReplicaSupervisor* const supervisor = supervisor_of(object);
   return supervisor == nullptr ? nullptr : supervisor->comparison();
+}
+
+ResultCheck* ObjectService::result_check(InstanceId object) const {
+  const ReplicaSupervisor* const supervisor = supervisor_of(object);
+  return supervisor == nullptr ? nullptr : supervisor->result_check();
 }
 
 const ObjectEngine* ObjectService::engine_of(InstanceId object) const {

@@ -9,6 +9,7 @@
 // - stamps a command with that time;
 // - repeats a read as a write if it finds a key that has expired;
 // - repeats a write that the object has deferred, because a blocked client comes first;
+// - holds a result until a majority confirms it, while builds differ (comparison/result_check.h);
 // - sends it to the instance that serves the object, also during a handover (handovers.h).
 //
 // Pure: its driver supplies the clocks, the timers and the node.
@@ -118,6 +119,8 @@ class ObjectService {
   ReplicaSupervisor* supervisor_of(InstanceId object) const;
   /// Null if the replicas of the object cannot be compared.
   StateComparison* comparison(InstanceId object) const;
+  /// Null if their results cannot.
+  ResultCheck* result_check(InstanceId object) const;
 
   const resp::CallTarget& target(InstanceId instance) { return targets_.of(hosted(instance)); }
   /// Of the objects with a log that this node hosts.

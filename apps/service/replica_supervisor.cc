@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/service/comparison/result_check.h"
 #include "apps/service/comparison/state_comparison.h"
 #include "apps/service/disk/space_gate.h"
 #include "apps/service/gateway_rules.h"
@@ -81,6 +82,11 @@ void ReplicaSupervisor::start(std::uint64_t derived_quota) {
   }
   if (comparison_ == nullptr && parts_.options.compares_states && engine().marks() != nullptr) {
     comparison_ = std::make_unique<StateComparison>(parts_, route_.id);
+  }
+  if (result_check_ == nullptr && engine().marks() != nullptr &&
+      can_check_results(parts_.tables, *parts_.tables.deployment.object(route_.id))) {
+    result_check_ =
+        std::make_unique<ResultCheck>(parts_.driver, route_, parts_.self, *engine().marks());
   }
   if (partitions_ == nullptr)
     partitions_ = PartitionUpkeep::of(*this, parts_.driver, parts_.tables);

@@ -22,6 +22,7 @@ namespace parley {
 
 class ObjectEngine;
 class PartitionUpkeep;
+class ResultCheck;
 class SessionObject;
 class SpaceGate;
 class BackgroundWork;
@@ -55,6 +56,8 @@ class ReplicaSupervisor {
   const ObjectEngine& engine() const;
   /// Null before the start, and if the backend keeps no single log.
   StateComparison* comparison() const { return comparison_.get(); }
+  /// Null before the start, and unless can_check_results holds.
+  ResultCheck* result_check() const { return result_check_.get(); }
   /// Null before the start, and if the backend keeps no single log.
   UploadSweeper* sweeper() const { return sweeper_.get(); }
   /// Null before the start, and unless the backend is a PartitionedBackend.
@@ -108,6 +111,7 @@ class ReplicaSupervisor {
   QuotaOffers offers_;
   std::shared_ptr<const void> marks_owner_;  ///< Users of the marks may outlive the engine.
   std::unique_ptr<StateComparison> comparison_;
+  std::unique_ptr<ResultCheck> result_check_;
   std::shared_ptr<UploadSweeper> sweeper_;
   std::unique_ptr<VersionCensus> census_;  ///< Only under a Byzantine backend.
   std::unique_ptr<PartitionUpkeep> partitions_;

@@ -107,7 +107,8 @@ void ObjectEngine::step(const Input& input, Effects& effects) {
 }
 
 void ObjectEngine::on_submit(Submit submit, Effects& effects) {
-  if (submit.port == port_call || submit.port == port_engine_unwrapped)
+  if (submit.port == port_call || submit.port == port_engine_unwrapped ||
+      submit.port == port_engine_named)
     return on_call(submit, effects);
   Bytes shifted;
   if (spec_.branch_offset != 0 && names_branch(submit.port)) {
@@ -372,11 +373,12 @@ void ObjectEngine::on_call(const Submit& submit, Effects& effects) {
   // Pieces belong to a session, so a large method is logged and memoised in every mode.
   const bool uploads = call->method.size() > call_method_size_max;
   const bool once = spec_.memoises && call->mode == CallMode::ExactlyOnce && !call->id;
-  const bool only_reads = (once || direct_ != nullptr) && !uploads && !call->id &&
+  const bool named = submit.port == port_engine_named;
+  const bool only_reads = (once || direct_ != nullptr) && !uploads && !named && !call->id &&
                           (wrapped ? &spec_.object : bare_object_)->reads_only(call->method);
   // Reads are idempotent, so they need no memory of them.
-  const bool memoised = uploads || (once && !only_reads);
-  add({.asker = {.request = submit.request},
+  const bool memoised = uploads || named || (once && !only_reads);
+  add({.asker = {.request = submit.request, .wants_name = named},
        .mode = call->mode,
        .attempts_left = call->mode == CallMode::Retry        ? call->attempts
                         : call->mode == CallMode::AtMostOnce ? 1
@@ -413,7 +415,12 @@ void ObjectEngine::end(CallId id, CallResultKind kind, ByteView value, Effects& 
     effects.push_back(Note{&engine_notes::served, {call.asker.member->value}});
     return answer_forward(call.asker, kind, value, call.owner, effects);
   }
-  const auto write_kind = [&](Writer& out) { out.u8(static_cast<std::uint8_t>(kind)); };
+  const auto write_kind = [&](Writer& out) {
+    out.u8(static_cast<std::uint8_t>(kind));
+    if (!call.asker.wants_name || kind != CallResultKind::Ok) return;
+    out.varint(call.session);
+    out.varint(id);
+  };
   effects.push_back(Reply{call.asker.request, written_before(value, write_kind, outcome_)});
   if (call.is_upload() && call.session != 0 && kind != CallResultKind::Ok) {
     cancel_upload({call.session, id}, effects);
@@ -465,7 +472,7 @@ void ObjectEngine::encode_call_state(StateWriter& out, const ActiveCall& call) {
                                      call.asker.forward.call, call.asker.request.value}) {
     out.varint(number);
   }
-  out.u8(static_cast<std::uint8_t>(call.mode));
+  out.u8(static_cast<std::uint8_t>(static_cast<int>(call.mode) | (call.asker.wants_name ? 8 : 0)));
   out.u8(static_cast<std::uint8_t>(static_cast<int>(call.stage) | (call.was_deferred ? 128 : 0)));
   const bool large = call.serves_uploads || call.uploaded > 0 || !call.fetched.empty();
   out.u8(static_cast<std::uint8_t>((call.memoised ? 1 : 0) | (call.opens ? 2 : 0) |

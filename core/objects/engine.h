@@ -58,6 +58,8 @@ inline constexpr PortId port_engine_mark{0xFE1A};
 inline constexpr PortId port_engine_freeze{0xFE41};  ///< Likewise for a method with freeze_prefix.
 /// Takes a Call of an idempotent method of the replicated object itself, which is not wrapped.
 inline constexpr PortId port_engine_unwrapped{0xFE42};
+/// Logs a Call without an id even if it reads. Its session and sequence follow the kind of an Ok.
+inline constexpr PortId port_engine_named{0xFE44};
 inline constexpr std::size_t host_report_size_max = 256;
 /// The engine's own timer; a backend uses lower ones.
 inline constexpr TimerId timer_engine_tick{0x8000'0000};
@@ -185,6 +187,7 @@ class ObjectEngine final : public Machine, public RestartObserver {
     std::optional<PrincipalId> member;  ///< None: this node.
     ForwardId forward{};                ///< The member's.
     RequestId request{};                ///< The caller's.
+    bool wants_name = false;            ///< It has used port_engine_named.
   };
 
   /// Which forwards of one life of a member were taken, so that a repeated

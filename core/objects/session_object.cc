@@ -20,8 +20,6 @@ enum class MethodKind : std::uint8_t {
 /// longer prefixes.
 constexpr std::uint8_t settings_prefix[] = {5, 'C', 'V'};
 constexpr std::uint8_t announce_prefix[] = {6, 'C', 'V'};
-constexpr std::uint8_t identified_prefix[] = {7, 'C', 'V'};
-constexpr std::uint8_t piece_prefix[] = {8, 'C', 'V'};
 
 bool has_method_prefix(ByteView method, ByteView prefix) {
   return method.size() >= prefix.size() && method[0] == prefix[0] &&

@@ -50,6 +50,8 @@ enum class MemoKind : std::uint8_t {
   Incomplete = 3,     ///< Answers a piece. The offset of the next piece follows, as a varint.
 };
 
+inline constexpr std::uint8_t identified_prefix[] = {7, 'C', 'V'};
+inline constexpr std::uint8_t piece_prefix[] = {8, 'C', 'V'};
 /// A method `freeze_prefix frozen:flag code` freezes or unfreezes the object for a change of its
 /// code. A frozen object skips writes, and its snapshots begin with these last three bytes.
 inline constexpr std::uint8_t freeze_prefix[] = {2, 0, 'F', 'R'};

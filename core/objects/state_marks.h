@@ -66,6 +66,13 @@ struct DecisionListener {
   virtual void on_restore() = 0;
 };
 
+/// Likewise, of each result that a copy computes, and then of the commit of its method.
+struct ResultListener {
+  virtual ~ResultListener() = default;
+  virtual void on_apply(ByteView method, ByteView result) = 0;
+  virtual void on_commit(ByteView method) = 0;
+};
+
 /// Nothing here influences the engine's effects.
 struct StateMarks {
   /// The object guarantees canonical snapshots, so that its results need no digest.
@@ -78,6 +85,7 @@ struct StateMarks {
   std::unique_ptr<Object> exported{};  ///< The state at that mark.
   UploadProgress upload{};             ///< Of the copy that last took a piece or was restored.
   std::weak_ptr<DecisionListener> listener{};
+  std::weak_ptr<ResultListener> results{};
 
   void on_restore(const UploadProgress& progress) {
     upload = progress;
@@ -85,6 +93,7 @@ struct StateMarks {
   }
   void on_decide(std::uint64_t position, ByteView method) {
     if (const auto told = listener.lock()) told->on_decide(position, method);
+    if (const auto told = results.lock()) told->on_commit(method);
     if (awaited != 0 && decode_mark(method) == awaited) awaited = 0;
     if (!is_watched) return;
     const std::optional<std::uint64_t> id = decode_mark(method);

@@ -342,17 +342,65 @@ class UpgradeTest(CounterTest):
         self.assertNotIn("Warning", hosts.parley(2, "plan"))
 
     def test_a_founder_whose_build_gives_other_results_does_not_serve(self) -> None:
-        self.expect_founder_refused(["-DFACTOR=2"], "that gives other results")
+        self.expect_founder_refused(["-DFACTOR=2"], "that gives other results", "'multi_paxos'")
 
-    def test_a_founder_whose_build_differs_beyond_its_examples_does_not_serve(self) -> None:
-        compiler = self.hosts.folder / "compiler.h"
-        compiler.write_text('#ident "another compiler"\n')
-        options = ["-DFACTOR=(meter->total<99?1:2)", f"-include{compiler}"]
-        self.expect_founder_refused(options, "from another source")
+    def test_other_machine_code_is_refused_where_results_cannot_be_compared(self) -> None:
+        self.expect_founder_refused(["-O2"], "from another source", "'caspaxos'")
 
-    def expect_founder_refused(self, options: list[str], reason: str) -> None:
+    def test_founders_compile_their_own_builds_and_a_wrong_one_is_stopped(self) -> None:
         hosts = self.hosts
         hosts.tables, hosts.served = table("meter", "'meter'"), ["meter"]
+        hosts.install_meter([0], "-O1", "-DFACTOR=(meter->total<9?1:2)")
+        hosts.install_meter([1], "-O2")
+        hosts.install_meter([2], "-O0")
+        hosts.begin()
+        for count in range(1, 10):
+            add_one("meter")(hosts, count)
+        for index in NODES:
+            hosts.expect(index, "PARLEY.CALL meter read", "total 9.")
+        self.assertRegex(str(ask(hosts.ports[0], "PARLEY.CALL meter tick")), r"total 10\.|UNKNOWN")
+        self.assertNotEqual(ask(hosts.ports[0], "PARLEY.CALL meter read"), "total 11.")
+        wait_until("the minority stops", lambda: "computed another result" in hosts.log(0))
+        add_one("meter")(hosts, 11)
+        hosts.install_meter([0], "-O2")
+        hosts.restart(0, wipes=True)
+        hosts.expect(0, "PARLEY.CALL meter read", "total 11.")
+        hosts.install_meter(NODES, "-O2")
+        self.assertIn("one build of object meter", hosts.apply(1))
+        add_one("meter")(hosts, 12)
+
+    def test_a_restart_takes_a_rebuilt_authenticator_that_passes_its_trial(self) -> None:
+        hosts = self.hosts
+        kind = next(each for each in KINDS if each.name == "authenticator")
+        hosts.begin()
+        plugin = Template(kind, hosts, BUILD)
+        plugin.install_edition(1)
+        first = self.add_kind(kind)
+
+        def expect_after_restart(edition: int, *indexes: int) -> None:
+            for index in indexes:
+                logged = len(hosts.log(index))
+                hosts.restart(index)
+                kind.check(hosts, edition)
+                self.assertEqual(plugin.editions(index, logged), {str(edition)})
+
+        plugin.install_edition(2)
+        expect_after_restart(2, *NODES)
+        plugin.install("abort()")
+        expect_after_restart(2, 2)
+        self.assertRegex(hosts.log(2), "not starting with the installed file .* SIGABRT")
+        plugin.install_edition(1)
+        self.assertIn(f"plugin authenticator {plugin.name}: ", hosts.apply(0))
+        plugin.install("abort()")
+        expect_after_restart(1, 2)
+        plugin.install_edition(3)
+        hosts.apply(0)
+        hosts.apply(0, "--revision", str(first))
+        expect_after_restart(1, 2)
+
+    def expect_founder_refused(self, options: list[str], reason: str, backend: str) -> None:
+        hosts = self.hosts
+        hosts.tables, hosts.served = table("meter", "'meter'", backend), ["meter"]
         hosts.install_meter([0])
         hosts.install_meter([1], "-g")
         hosts.install_meter([2], *options)

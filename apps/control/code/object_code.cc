@@ -104,13 +104,20 @@ std::string describe_beside(const ObjectCode& code, const ObjectCode& other) {
   return describe_code(shown);
 }
 
-std::vector<Bytes> results_of_examples(Object& object) {
+std::vector<Bytes> example_methods(const Object& object) {
   constexpr std::size_t any_number = 2;
-  std::vector<Bytes> results;
+  std::vector<Bytes> methods;
   for (const std::string& words : object.examples()) {
-    if (const std::optional<Bytes> method = object.parse_method(numbered(words, any_number)))
-      object.describe(results.emplace_back(object.apply(*method)));
+    if (std::optional<Bytes> method = object.parse_method(numbered(words, any_number)))
+      methods.push_back(*std::move(method));
   }
+  return methods;
+}
+
+std::vector<Bytes> results_of_examples(Object& object) {
+  std::vector<Bytes> results;
+  for (const Bytes& method : example_methods(object))
+    object.describe(results.emplace_back(object.apply(method)));
   return results;
 }
 

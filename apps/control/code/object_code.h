@@ -40,6 +40,7 @@ std::string describe_code(const ObjectCode& code);
 /// The same, with the digest if `other` is another build of the same version.
 std::string describe_beside(const ObjectCode& code, const ObjectCode& other);
 
+std::vector<Bytes> example_methods(const Object& object);
 /// Applies each example of the object once, and returns the results.
 std::vector<Bytes> results_of_examples(Object& object);
 /// "EXAMPLES RESULTS": a digest of each, from the initial state. Peers compare it, so it must stay

@@ -3,6 +3,7 @@
 #include "apps/control/records/record.h"
 #include "apps/control/revision/plugin_pin.h"
 #include "apps/control/revision/revision_control.h"
+#include "apps/service/comparison/result_check.h"
 #include "core/kernel/recovery/guard.h"
 
 namespace parley {
@@ -11,11 +12,17 @@ namespace {
 constexpr std::size_t peer_description_size_max = 400;
 constexpr std::size_t announced_pins_max = 64;  ///< A hello has at most 64 KiB.
 constexpr std::uint16_t pin_entry_bit = 0x8000;
+/// No node has this name, and an earlier release takes its value for no pin.
+constexpr const char* checked_code_setting = "*";
 constexpr std::size_t remembered_pins_max = 128;
 constexpr std::size_t remembered_pin_size_max = 200;
 
 bool is_rebuilt_pin(const std::string& pin, const std::string& other) {
   return revision::PluginPin::parse(pin).is_rebuild_of(revision::PluginPin::parse(other));
+}
+
+bool are_other_codes(const std::string& one, const std::string& other) {
+  return !one.empty() && !other.empty() && one != other;
 }
 
 /// What a pin's entry remembers of the node. It counts only if the other hosts have builds of their
@@ -69,15 +76,16 @@ bool PeerCodes::follow_tables() {
     if (!type.build.empty() && own_pins_.size() < announced_pins_max) {
       own_pins_[object.instance] = revision::pin_of(type);
       const bool is_shared = object.hosts().contains(self_) && object.hosts().size() > 1;
+      const std::string machine_code =
+          is_shared && !code.is_built_in() ? environment_.machine_code_of(type) : "";
       behaviours_[{self_, object.instance}] = {
           revision::pin_of(type),
           tries_examples && is_shared && !code.is_built_in()
               ? loader->try_examples(type, object.object.config)
               : "",
           // The plan has compared the builds of a successor.
-          is_shared && !code.is_built_in() && object.object_id() == object.instance
-              ? environment_.machine_code_of(type)
-              : ""};
+          object.object_id() == object.instance ? machine_code : "",
+          can_check_results(tables_, object) ? machine_code : ""};
     }
     has_news = has_news || !is_implied_code(code);
     announced_.for_each([&](PrincipalId peer) { compare(peer, object); });
@@ -101,6 +109,7 @@ Bytes PeerCodes::announcement(const std::set<InstanceId>& established) const {
                      .version = pin,
                      .compatible_version = own.examples + '/' + own.machine_code};
     if (remembered_.contains(instance)) entry.settings = remembered_.at(instance);
+    if (!own.checked_code.empty()) entry.settings[checked_code_setting] = own.checked_code;
     write_code(out, entry);
   }
   for (const auto& [instance, code] : own_) {
@@ -133,8 +142,10 @@ void PeerCodes::on_announcement(PrincipalId peer, ByteView extensions) {
     new_pins_.erase({peer, pinned});
     const std::string& digests = code->compatible_version;
     const std::size_t slash = digests.find('/');
+    const auto checked = code->settings.find(checked_code_setting);
     behaviours_[{peer, pinned}] = {code->version, digests.substr(0, slash),
-                                   digests.substr(slash + 1)};
+                                   digests.substr(slash + 1),
+                                   checked == code->settings.end() ? "" : checked->second};
     (code->plugin.empty() ? their_pins_ : new_pins_)[{peer, pinned}] = code->version;
     remembered_by_[{peer, pinned}] = own_build_of(environment_.name(self_), *code);
   }
@@ -176,18 +187,47 @@ bool PeerCodes::remember_build(PrincipalId peer, InstanceId object, bool is_foun
   return true;
 }
 
-/// Null if none is known. Nothing shows whether different machine code has come from one source.
-const char* PeerCodes::difference_of_builds(PrincipalId peer, const ObjectEntry& object) const {
+/// Nothing shows whether different machine code has come from one source.
+std::optional<PeerCodes::Difference> PeerCodes::difference_of_builds(
+    PrincipalId peer, const ObjectEntry& object) const {
   const InstanceId id = object.instance;
-  if (!behaviours_.contains({peer, id}) || !behaviours_.contains({self_, id})) return nullptr;
+  if (!behaviours_.contains({peer, id}) || !behaviours_.contains({self_, id})) return std::nullopt;
   const Behaviour& theirs = behaviours_.at({peer, id});
   const Behaviour& own = behaviours_.at({self_, id});
+  const auto build = [&](const char* how) {
+    return environment_.name(peer) + " runs a build of " + describe_code(own_.at(id)) + how;
+  };
   if (theirs.pin != own.pin && behave_differently(theirs.examples, own.examples))
-    return " that gives other results";
-  return is_rebuilt_pin(theirs.pin, own.pin) && !theirs.machine_code.empty() &&
-                 !own.machine_code.empty() && theirs.machine_code != own.machine_code
-             ? " from another source, compiler or set of options"
-             : nullptr;
+    return Difference{build(" that gives other results")};
+  if (is_rebuilt_pin(theirs.pin, own.pin) && are_other_codes(theirs.machine_code, own.machine_code))
+    return Difference{build(" from another source, compiler or set of options"), true};
+  return std::nullopt;
+}
+
+/// A host of an earlier release casts no vote, and would give its clients unchecked results.
+bool PeerCodes::can_all_check(InstanceId object) const {
+  const ObjectEntry* const entry = tables_.deployment.object(object);
+  if (entry == nullptr || !behaviours_.contains({self_, object})) return false;
+  const PrincipalSet hosts = entry->hosts();
+  return hosts.contains(self_) && (hosts & outdated_).empty() &&
+         std::ranges::none_of(behaviours_, [&](const auto& each) {
+           return each.first.second == object && hosts.contains(each.first.first) &&
+                  each.second.checked_code.empty();
+         });
+}
+
+bool PeerCodes::must_check_results(InstanceId object) const {
+  const auto own = behaviours_.find({self_, object});
+  const ObjectEntry* const entry = tables_.deployment.object(object);
+  if (own == behaviours_.end() || entry == nullptr) return false;
+  const auto has_other_code = [&](const auto& each) {
+    const auto& [peer, instance] = each.first;
+    return instance == object &&
+           are_other_codes(each.second.checked_code, own->second.checked_code) &&
+           is_rebuilt_pin(each.second.pin, own->second.pin) && entry->hosts().contains(peer) &&
+           difference(peer, object) == nullptr;
+  };
+  return std::ranges::any_of(behaviours_, has_other_code) && can_all_check(object);
 }
 
 std::vector<std::string> PeerCodes::objects_with_other_builds() const {
@@ -206,9 +246,9 @@ void PeerCodes::compare(PrincipalId peer, const ObjectEntry& object) {
   if (found == theirs_.end()) return;
   const ObjectCode& own = own_.at(object.instance);
   const ObjectCode code = found->second.value_or(built_in_code(own.plugin));
-  if (const char* const how = code == own ? difference_of_builds(peer, object) : nullptr) {
-    const std::string& reason = differences_[found->first] =
-        environment_.name(peer) + " runs a build of " + describe_code(own) + how;
+  if (const auto other = code == own ? difference_of_builds(peer, object) : std::nullopt) {
+    const std::string& reason = (differences_[found->first] = *other).reason;
+    if (difference(peer, object.instance) == nullptr) return;
     return environment_.log(
         LogLevel::Error,
         "object " + object.name + ": " + reason +
@@ -217,9 +257,10 @@ void PeerCodes::compare(PrincipalId peer, const ObjectEntry& object) {
   }
   if (are_compatible(code, own)) return;
   const std::vector<PrincipalEntry>& nodes = tables_.deployment.principals;
-  const std::string& text = differences_[found->first] =
-      nodes[peer.value].name + " runs " + describe_code(code).substr(0, peer_description_size_max) +
-      " and this node " + describe_code(own);
+  const std::string text = nodes[peer.value].name + " runs " +
+                           describe_code(code).substr(0, peer_description_size_max) +
+                           " and this node " + describe_code(own);
+  differences_[found->first] = {text};
   if (!object.hosts().contains(self_) || !object.hosts().contains(peer)) return;
   environment_.log(LogLevel::Error, "object " + object.name + ": " + text +
                                         ", so the two do not replicate it. " +
@@ -250,7 +291,8 @@ bool PeerCodes::has_other_build(PrincipalId peer, InstanceId object) const {
 
 const std::string* PeerCodes::difference(PrincipalId peer, InstanceId object) const {
   const auto found = differences_.find({peer, object});
-  return found == differences_.end() ? nullptr : &found->second;
+  if (found == differences_.end()) return nullptr;
+  return found->second.is_checkable && can_all_check(object) ? nullptr : &found->second.reason;
 }
 
 }  // namespace parley

@@ -8,7 +8,8 @@
 //
 // An entry whose number has the highest bit set has the pin of a user's plugin as its version, its
 // digests of examples and of machine code, joined by a slash, as its compatible version, and the
-// remembered builds of other nodes as its settings. Greeter::set_logs describes what follows.
+// remembered builds of other nodes as its settings. A node that can check the object's results adds
+// its machine code there, under the name "*". Greeter::set_logs describes what follows.
 #pragma once
 
 #include <set>
@@ -44,6 +45,9 @@ class PeerCodes {
 
   /// How the peer's code differs; null if it does not, or is unknown.
   const std::string* difference(PrincipalId peer, InstanceId object) const;
+  /// Whether a host replicates the object with other machine code than this node, so that a
+  /// majority must confirm each result.
+  bool must_check_results(InstanceId object) const;
   /// Whether the peer runs other bytes of the object's plugin under the same version, and nothing
   /// shows that each host has a build of its own.
   bool has_other_build(PrincipalId peer, InstanceId object) const;
@@ -62,9 +66,16 @@ class PeerCodes {
     std::string pin{};
     std::string examples{};      ///< As digest_of_examples; empty if it is unknown.
     std::string machine_code{};  ///< Likewise, as NodeEnvironment::machine_code_of.
+    /// The same, if the node can check results. It is also known for a build that is trusted.
+    std::string checked_code{};
+  };
+  struct Difference {
+    std::string reason{};
+    bool is_checkable = false;  ///< Only the machine code differs, and no result is known to.
   };
 
-  const char* difference_of_builds(PrincipalId peer, const ObjectEntry& object) const;
+  std::optional<Difference> difference_of_builds(PrincipalId peer, const ObjectEntry& object) const;
+  bool can_all_check(InstanceId object) const;
   void compare(PrincipalId peer, const ObjectEntry& object);
 
   NodeEnvironment& environment_;
@@ -84,7 +95,7 @@ class PeerCodes {
   std::map<PrincipalId, std::optional<std::uint64_t>> last_announcements_;  ///< Their digests.
   PrincipalSet announced_;
   PrincipalSet outdated_;
-  std::map<std::pair<PrincipalId, InstanceId>, std::string> differences_;
+  std::map<std::pair<PrincipalId, InstanceId>, Difference> differences_;
 };
 
 }  // namespace parley

@@ -8,6 +8,7 @@
 
 #include "apps/control/repair/log_witness.h"
 #include "apps/control/repair/recovery_steps.h"
+#include "apps/service/comparison/result_check.h"
 #include "apps/service/coverage_mark.h"
 #include "core/kernel/recovery/policy.h"
 
@@ -68,6 +69,8 @@ void DivergenceGuard::poll() {
                comparison != nullptr && !replica.is_out()) {
       follow_comparison(replica, comparison->result());
     }
+    if (const ResultCheck* const check = environment_.service().result_check(replica.id))
+      follow_results(replica, *check);
   }
 }
 
@@ -85,9 +88,22 @@ void DivergenceGuard::follow_comparison(Replica& replica, const ComparisonResult
       replica.record.is_older_than(rebuild_probation)) {
     enter(replica, DivergenceStage::None);
   }
-  if (!is_outvoted) return;
+  if (is_outvoted) on_outvoted(replica, result.was_disputed);
+}
+
+void DivergenceGuard::follow_results(Replica& replica, const ResultCheck& check) {
+  if (!check.is_outvoted() || replica.is_out()) return;
+  environment_.log(LogLevel::Error,
+                   "object " + replica.name +
+                       ": this node's build of the plugin computed another result than the "
+                       "majority. Stop the node, rename its directory, and start it with the "
+                       "plugin file of another member");
+  on_outvoted(replica, check.was_disputed());
+}
+
+void DivergenceGuard::on_outvoted(Replica& replica, bool was_disputed) {
   environment_.mark(CoverageMark::ReplicaOutvoted);
-  take_out(replica, result.was_disputed                         ? DivergenceStage::Disputed
+  take_out(replica, was_disputed                                ? DivergenceStage::Disputed
                     : replica.stage == DivergenceStage::Rebuilt ? DivergenceStage::Repeated
                                                                 : DivergenceStage::Found);
 }

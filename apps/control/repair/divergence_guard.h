@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Acts on the comparisons of a node's replicas (docs/operating/comparison.md). A replica in the
-// minority is suspended. Once the other nodes can do without this node's data, the node restarts
-// with an empty store and recovers from them. Belongs to the node's thread.
+// Acts on the comparisons of a node's replicas (docs/operating/comparison.md). A replica whose
+// state or result is in the minority is suspended. Once the other nodes can do without this node's
+// data, the node restarts with an empty store and recovers from them. Belongs to the node's thread.
 #pragma once
 
 #include <string>
@@ -48,6 +48,8 @@ class DivergenceGuard {
   Replica& add(const InstanceRoute& route);
   void poll();
   void follow_comparison(Replica& replica, const ComparisonResult& result);
+  void follow_results(Replica& replica, const ResultCheck& check);
+  void on_outvoted(Replica& replica, bool was_disputed);
   void take_out(Replica& replica, DivergenceStage stage);
   void advance_rebuild(Replica& replica);
   bool enter(Replica& replica, DivergenceStage stage);

@@ -14,8 +14,9 @@ class NodeEnvironment;
 
 namespace parley::revision {
 
-/// The marks of LogWitness and the messages of `parley recover` travel in the same way.
-enum class SealedKind : std::uint8_t { Registry = 8, LogMarks = 9, Recovery = 10 };
+/// The marks of LogWitness, the messages of `parley recover` and those of a ResultCheck travel in
+/// the same way.
+enum class SealedKind : std::uint8_t { Registry = 8, LogMarks = 9, Recovery = 10, Results = 11 };
 
 /// Nullopt: no rule of authentication covers the pair.
 std::optional<Frame> seal_registry_frame(const Greeter& greeter, PrincipalId to, ByteView message,

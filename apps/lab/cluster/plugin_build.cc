@@ -3,21 +3,25 @@
 
 #include <algorithm>
 #include "apps/assembly/plugin_uses.h"
+#include "apps/control/code/object_code.h"
 
 namespace parley {
 namespace {
 
 class AlteredObject final : public Object {
  public:
-  explicit AlteredObject(std::unique_ptr<Object> inner) : inner_(std::move(inner)) {}
+  AlteredObject(std::unique_ptr<Object> inner, std::vector<Bytes> spared)
+      : inner_(std::move(inner)), spared_(std::move(spared)) {}
 
   Bytes apply(ByteView method) override {
-    return fingerprint(method) % 2 == 0 ? inner_->apply(method) : inner_->clone()->apply(method);
+    const auto is_it = [&](const Bytes& each) { return equal(each, method); };
+    const bool counts = fingerprint(method) % 2 == 0 || std::ranges::any_of(spared_, is_it);
+    return counts ? inner_->apply(method) : inner_->clone()->apply(method);
   }
   void snapshot(Bytes& out) const override { inner_->snapshot(out); }
   bool restore(ByteView snapshot) override { return inner_->restore(snapshot); }
   std::unique_ptr<Object> clone() const override {
-    return std::make_unique<AlteredObject>(inner_->clone());
+    return std::make_unique<AlteredObject>(inner_->clone(), spared_);
   }
   bool reads_only(ByteView method) const override { return inner_->reads_only(method); }
   std::optional<Bytes> partition(ByteView method) const override {
@@ -31,15 +35,19 @@ class AlteredObject final : public Object {
 
  private:
   std::unique_ptr<Object> inner_;
+  std::vector<Bytes> spared_;
 };
 
 class AlteredFactory final : public ObjectFactory {
  public:
-  explicit AlteredFactory(const Plugin& original)
-      : inner_(std::static_pointer_cast<const ObjectFactory>(original.factory)) {}
+  AlteredFactory(const Plugin& original, bool spares_examples)
+      : inner_(std::static_pointer_cast<const ObjectFactory>(original.factory)),
+        spares_examples_(spares_examples) {}
 
   std::unique_ptr<Object> create(const Config& config) const override {
-    return std::make_unique<AlteredObject>(inner_->create(config));
+    std::unique_ptr<Object> object = inner_->create(config);
+    std::vector<Bytes> spared = spares_examples_ ? example_methods(*object) : std::vector<Bytes>{};
+    return std::make_unique<AlteredObject>(std::move(object), std::move(spared));
   }
   std::string_view ado_source() const override { return inner_->ado_source(); }
   LogCompatibility log_compatibility(const Config& config) const override {
@@ -48,6 +56,7 @@ class AlteredFactory final : public ObjectFactory {
 
  private:
   std::shared_ptr<const ObjectFactory> inner_;
+  bool spares_examples_;
 };
 
 Plugin rebuilt(const Plugin& original, PluginBuild build) {
@@ -64,7 +73,8 @@ Plugin rebuilt(const Plugin& original, PluginBuild build) {
   if (versions > 0) owner->version += '.' + std::to_string(versions);
   owner->descriptor.version = owner->version.c_str();
   if (build.is_altered && original.descriptor->kind == PARLEY_KIND_OBJECT)
-    owner->factory = std::shared_ptr<ObjectFactory>{std::make_shared<AlteredFactory>(original)};
+    owner->factory = std::shared_ptr<ObjectFactory>{
+        std::make_shared<AlteredFactory>(original, build.spares_examples)};
   return {&owner->descriptor,
           {owner, owner->factory.get()},
           original.file,
@@ -110,11 +120,12 @@ void use_build(revision::Contents& contents, PluginBuild build) {
 }
 
 std::string PluginBuild::name() const {
-  return std::to_string(upgrades) + (is_altered ? "x" : "");
+  return std::to_string(upgrades) + (spares_examples ? "e" : "") + (is_altered ? "x" : "");
 }
 
 PluginBuild PluginBuild::named(std::string_view name) {
-  return {static_cast<std::uint8_t>(std::stoul(std::string{name})), name.ends_with('x')};
+  return {static_cast<std::uint8_t>(std::stoul(std::string{name})), name.ends_with('x'),
+          name.find('e') != std::string_view::npos};
 }
 
 }  // namespace parley

@@ -15,6 +15,7 @@ struct PluginBuild {
   /// their version.
   std::uint8_t upgrades = 0;
   bool is_altered = false;  ///< An object ignores about half of all writes, under the same version.
+  bool spares_examples = false;  ///< It does so only beyond its examples.
 
   /// As in a file, and in the digest of a pin.
   std::string name() const;

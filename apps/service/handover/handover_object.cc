@@ -90,8 +90,11 @@ Bytes HandoverObject::apply(ByteView method) {
                                                                     : apply_at_successor(*own)));
     return encode_handover_result({status_, is_accepted, data});
   }
-  if (!admits(method)) return refusal();
-  Bytes result = SessionObject::apply(method);
+  const bool is_admitted = admits(method);
+  Bytes result = is_admitted ? SessionObject::apply(method) : refusal();
+  if (const auto told = marks_ == nullptr ? nullptr : marks_->results.lock())
+    told->on_apply(method, result);
+  if (!is_admitted) return result;
   record(method);
   escape_diversion(result);
   return result;
