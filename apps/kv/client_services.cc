@@ -188,7 +188,7 @@ void ClientServices::follow_handover() {
   facts_.instance = next;
   facts_.backend = backend_name_of(entry);
   facts_.is_client = entry.is_byzantine();
-  facts_.capabilities = {service_.tables(), entry};
+  facts_.capabilities = service_.capabilities(entry);
   // Leases may have run out during a long pause.
   tracking_renewed_at_ = {};
   if (!subscriptions.empty()) census_.report({});

@@ -78,7 +78,7 @@ PortFacts facts_of_object(ObjectService& service, InstanceId object) {
           .is_client = entry.is_byzantine(),
           .instance = object,
           .mutation = service.mutation(),
-          .capabilities = {service.tables(), entry},
+          .capabilities = service.capabilities(entry),
           .ordered_pipelines = resp_of(deployment).ordered_pipelines,
           .closes_on_outage = resp_of(deployment).closes_on_outage,
           .like_valkey = resp_of(deployment).like_valkey};

@@ -5,6 +5,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/assembly/backend_probe.h"
 #include "apps/assembly/engine_of_program.h"
 #include "apps/assembly/reload_rules.h"
 #include "apps/lab/ado/target.h"
@@ -23,7 +24,6 @@
 #include "apps/lab/world/simulated_hosts.h"
 #include "apps/lab/world/workload.h"
 #include "apps/lang/dapp/notes.h"
-#include "apps/service/capabilities.h"
 #include "core/kernel/kernel_notes.h"
 #include "core/objects/engine_notes.h"
 
@@ -264,7 +264,7 @@ Status Simulator::check(const WorkloadPlan& workload) const {
     const ObjectEntry& object = tables_->deployment.objects[position];
     const history::Dialect* dialect = history::dialect_of(object.object.name, workload.variant);
     if (!workload.variant.empty() &&
-        (dialect == nullptr || !Capabilities{*tables_, object}.has(Capability::Scripts))) {
+        (dialect == nullptr || !capabilities_of(object, *tables_).has(Capability::Scripts))) {
       return wrong("name",
                    "a kv object whose backend supports scripts for '" + workload.variant + "'",
                    object.name);

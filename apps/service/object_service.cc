@@ -515,7 +515,17 @@ const ObjectEngine* ObjectService::engine_of(InstanceId object) const {
 VersionGate& ObjectService::gate_of(InstanceId object) {
   if (const auto known = gates_.find(object); known != gates_.end()) return known->second;
   const ObjectEntry& entry = *tables_.deployment.object(object);
-  return gates_.try_emplace(object, supervisor_of(object), Capabilities{tables_, entry})
+  // A gate outlives its instance, so it must not hold a probe, which keeps the plugin loaded.
+  const Capabilities declared{backend_name_of(entry), tables_.backend_guarantees(entry)};
+  return gates_.try_emplace(object, supervisor_of(object), declared).first->second;
+}
+
+const Capabilities& ObjectService::capabilities(const ObjectEntry& object) const {
+  if (const auto known = capabilities_.find(object.instance); known != capabilities_.end())
+    return known->second;
+  std::erase_if(capabilities_,
+                [&](const auto& each) { return tables_.instance(each.first) == nullptr; });
+  return capabilities_.emplace(object.instance, driver_.probe_capabilities(object, tables_))
       .first->second;
 }
 

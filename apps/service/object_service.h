@@ -115,6 +115,8 @@ class ObjectService {
   /// The timestamp that a command would get now.
   std::uint64_t stamp_ms(InstanceId object);
 
+  /// The reference is valid until the next call.
+  const Capabilities& capabilities(const ObjectEntry& object) const;
   /// Null unless this node hosts the object and its backend has a log.
   ReplicaSupervisor* supervisor_of(InstanceId object) const;
   /// Null if the replicas of the object cannot be compared.
@@ -182,6 +184,7 @@ class ObjectService {
   std::vector<std::unique_ptr<ReplicaSupervisor>> supervisors_;
   std::vector<std::unique_ptr<ReplicaSupervisor>> retired_;  ///< Late tasks may still use them.
   std::map<InstanceId, VersionGate> gates_;
+  mutable std::map<InstanceId, Capabilities> capabilities_;  ///< They remember their probes.
   std::vector<InstanceId> frozen_;
   std::deque<SharedPending> held_;
   std::unique_ptr<ServiceDriver::Timer> held_timer_;

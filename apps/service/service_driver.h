@@ -11,6 +11,7 @@
 #include <string>
 
 #include "apps/service/agreed_clock.h"
+#include "apps/service/capabilities.h"
 #include "apps/service/handover/options.h"
 #include "core/api/machine.h"
 #include "core/api/membership.h"
@@ -18,6 +19,7 @@
 namespace parley {
 
 class ReplicaSupervisor;
+struct Tables;
 enum class CoverageMark : std::uint8_t;
 
 class ServiceDriver {
@@ -56,6 +58,9 @@ class ServiceDriver {
   /// Begins to watch the memory while a copy of an object's state is held. The result tells whether
   /// the copies have outgrown it.
   virtual std::function<bool()> watch_copies(InstanceId object) = 0;
+  /// Only the assembly can create a backend's machines, which the probe of its capabilities needs.
+  virtual Capabilities probe_capabilities(const ObjectEntry& object,
+                                          const Tables& tables) const = 0;
   virtual void mark(CoverageMark /*reached*/) {}
 };
 

@@ -102,7 +102,8 @@ const std::vector<Room>& rooms() {
        {"core", "apps/checkers/trace", "apps/service", "apps/control", "oracle/hierarchy",
         "apps/host/os", "apps/host/keys", "apps/host/deployment"}},
       {"apps/host/languages", {"core", "apps/checkers/trace"}},
-      {"apps/host/deployment", {"core", "apps/service", "apps/host/languages", "apps/host/os"}},
+      {"apps/host/deployment",
+       {"core", "apps/assembly", "apps/service", "apps/host/languages", "apps/host/os"}},
       {"apps/host/guards",
        {"core", "apps/checkers/refinement", "apps/host/languages", "apps/host/os"}},
       // Not apps/host/os: the module would get a second copy of the log and the metrics.

@@ -3,7 +3,7 @@
 
 #include <fmt/core.h>
 
-#include "apps/service/capabilities.h"
+#include "apps/assembly/backend_probe.h"
 #include "core/kernel/recovery/policy.h"
 
 namespace parley {
@@ -73,7 +73,7 @@ std::optional<std::string> manual_recovery_steps(const Tables& tables, Principal
   if (route == nullptr || deployment.object(route->id) == nullptr) return std::nullopt;
   const ObjectEntry& object = *deployment.object(route->id);
   const std::string& backend = object.backend.name;
-  const Capabilities capabilities{tables, object};
+  const Capabilities capabilities = capabilities_of(object, tables);
   auto* steps =
       capabilities.has(Capability::MembershipChange) ? &steps_to_replace_member : &steps_to_rebuild;
   if (capabilities.has(Capability::WholeState) && object.object.name != "oracle")

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/revision/differences.h"
 
+#include "apps/assembly/backend_probe.h"
 #include "apps/assembly/plugin_uses.h"
 #include "apps/assembly/program_upgrade.h"
 #include "apps/control/code/object_code.h"
@@ -37,8 +38,7 @@ bool is_same_topology(const std::string& name, const Deployment& before, const D
 }  // namespace
 
 Capabilities DefinedObject::capabilities() const {
-  return {backend_name_of(entry),
-          catalogue.find(PARLEY_KIND_BACKEND, entry.backend.name)->descriptor->guarantees};
+  return capabilities_of(entry, catalogue);
 }
 
 std::string DefinedObject::immovable_because() const {

@@ -218,6 +218,7 @@ class Planner {
                           ": the store's settings take effect at each node's restart");
     }
     add_other_reasons(was, object, found.definition);
+    if (!found.definition.empty() || !found.versions.empty()) warn_of_lost_capabilities(was, now);
     if (found.definition.empty()) return reconfigure(*before, object);
     const bool may_start_empty = is_listed(request_.deletes, object.name) &&
                                  (!obstacle.empty() || before->object.name != object.object.name) &&
@@ -364,15 +365,18 @@ class Planner {
     }
   }
 
+  void warn_of_lost_capabilities(const DefinedObject& was, const DefinedObject& now) {
+    const Capabilities before = was.capabilities();
+    const Capabilities after = now.capabilities();
+    for (const CapabilityName& each : capability_names()) {
+      if (after.has(each.capability) || !before.has(each.capability)) continue;
+      warnings_.push_back(now.entry.name +
+                          " loses a capability: " + after.refusal(each.capability));
+    }
+  }
+
   void warn_of_losses(const DefinedObject& was, const DefinedObject& now) {
     const std::string& name = now.entry.name;
-    for (const CapabilityName& each : capability_names()) {
-      if (!was.capabilities().has(each.capability) || now.capabilities().has(each.capability)) {
-        continue;
-      }
-      warnings_.push_back(name +
-                          " loses a capability: " + now.capabilities().refusal(each.capability));
-    }
     const PrincipalSet callers =
         was.entry.callers() - now.entry.callers() - wanted_.deployment.removed();
     if (!callers.empty()) {

@@ -3,6 +3,7 @@
 
 #include <fmt/core.h>
 
+#include "apps/assembly/backend_probe.h"
 #include "apps/service/resp_settings.h"
 #include "apps/text/quantity.h"
 #include "core/api/configuration.h"
@@ -41,9 +42,7 @@ std::string tolerance_text(const ObjectEntry& object, const ObjectProfile& profi
 std::string limits_text(const Capabilities& backend, bool takes_commands) {
   std::string text;
   for (const CapabilityName& each : capability_names()) {
-    const bool is_for_commands =
-        each.capability == Capability::Scripts || each.capability == Capability::Events;
-    if (backend.has(each.capability) || (is_for_commands && !takes_commands)) continue;
+    if ((each.is_for_commands && !takes_commands) || backend.has(each.capability)) continue;
     text += fmt::format("  does not support {}: {}\n", each.description,
                         backend.reason_against(each.capability));
     if (each.capability == Capability::Log) break;  // Every other capability needs the log.
@@ -57,9 +56,8 @@ ObjectProfile profile_of(const Deployment& deployment, const Catalogue& catalogu
                          const ObjectEntry& object) {
   const std::size_t members = object.membership.members.size();
   const StoreFactory* const store = catalogue.store(object.store.name);
-  const Plugin* const backend = catalogue.find(PARLEY_KIND_BACKEND, object.backend.name);
   const Wire* const master = wire_from(port_configuration, object.wires);
-  return {.capabilities = {backend_name_of(object), backend->descriptor->guarantees},
+  return {.capabilities = capabilities_of(object, catalogue),
           .backend = advice_from(catalogue.backend(object.backend.name), object.backend, members),
           .store = advice_from(store, object.store, members),
           .is_durable = store->durable(),

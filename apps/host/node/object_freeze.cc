@@ -12,7 +12,7 @@ void serve_freeze(ObjectCodes& codes, const ObjectService& service, InstanceId o
   const bool freezes = body == "freeze";
   if (!freezes && body != "unfreeze")
     return respond(json_failure(400, "expected freeze or unfreeze"));
-  if (!Capabilities{tables, entry}.has(Capability::WholeState)) {
+  if (!service.capabilities(entry).has(Capability::WholeState)) {
     return respond(json_failure(501, "it has no single log. " + how_to_change_code(tables, entry)));
   }
   if (!entry.callers().contains(service.self())) {

@@ -7,6 +7,7 @@
 #include <chrono>
 #include <utility>
 
+#include "apps/assembly/backend_probe.h"
 #include "apps/host/node/memory_reclaimer.h"
 #include "apps/host/os/copy_guard.h"
 #include "apps/host/os/entropy.h"
@@ -56,6 +57,11 @@ void ServiceHost::start() {
       driver_.tell(report.instance, report.port, report.value);
     }
   });
+}
+
+Capabilities ServiceHost::probe_capabilities(const ObjectEntry& object,
+                                             const Tables& tables) const {
+  return capabilities_of(object, tables);
 }
 
 Duration ServiceHost::wall_clock() const {

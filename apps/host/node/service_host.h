@@ -64,6 +64,7 @@ class ServiceHost final : private ServiceDriver {
   }
   void on_supervised(const ReplicaSupervisor& supervisor) override;
   std::function<bool()> watch_copies(InstanceId object) override;
+  Capabilities probe_capabilities(const ObjectEntry& object, const Tables& tables) const override;
 
   std::uint64_t derived_quota() const;
   void log_clock_changes(const ReplicaSupervisor& supervisor, Logged& logged) const;

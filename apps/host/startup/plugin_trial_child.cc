@@ -8,6 +8,7 @@
 #include <iostream>
 #include <sstream>
 
+#include "apps/assembly/backend_probe.h"
 #include "apps/assembly/runners/role_runner.h"
 #include "apps/checkers/trace/config_codec.h"
 #include "apps/control/code/object_code.h"
@@ -121,7 +122,17 @@ std::string try_backend(const Trial& trial) {
                                                     .members = members,
                                                     .role_backend = &serve_object,
                                                     .clients = trial.request.clients});
-  return start_machine(machine.get(), self, members);
+  if (std::string why = start_machine(machine.get(), self, members); !why.empty()) return why;
+  // The node that plans a change runs these probes itself, so they must not crash or hang.
+  announce_stage("probing its capabilities");
+  const ConfiguredBackend backend{
+      trial.build.factory<BackendFactory>(),
+      trial.build.config,
+      {.epoch = Epoch{1}, .members = members, .order = members.members()},
+      trial.request.clients};
+  interfaces_of(backend);
+  if (backend.clients.empty()) try_script(backend);
+  return {};
 }
 
 std::string try_program(const Trial& trial) {

@@ -116,6 +116,8 @@ CommandReply ClientTracking::configure(const Consultation& asked) {
   if (auto refusal = prefix_overlap(prefixes, added)) return *std::move(refusal);
   if (!asked.stored) return failure("ERR CLIENT TRACKING needs " + std::string{shared_state_needs});
   if (!error_in(*asked.stored).empty()) return *asked.stored;
+  if (!facts_.capabilities.has(Capability::Tracking))
+    return failure("ERR " + facts_.capabilities.refusal(Capability::Tracking));
   if (!host_.follows_events())
     return failure(
         "ERR this node learns of no changes, because it has no replica that it can read");

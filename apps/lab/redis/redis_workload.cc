@@ -84,7 +84,7 @@ std::vector<std::string> RedisWorkload::skipped(const WorkloadPlan& workload,
   std::vector<std::string> lines;
   const Result<std::size_t> position = object_of(workload, tables);
   if (workload.asking != Asking::Redis || !position) return lines;
-  const Capabilities capabilities{tables, tables.deployment.objects[*position]};
+  const Capabilities capabilities = capabilities_of(tables.deployment.objects[*position], tables);
   const auto add = [&](const std::string& what, Capability needed) {
     if (!capabilities.has(needed))
       lines.push_back("redis: skipped " + what + ": " + capabilities.refusal(needed));
@@ -147,7 +147,7 @@ void RedisWorkload::begin(const Plan& plan) {
 
 void RedisWorkload::limit_to_backends_of(const Tables& tables) {
   for (const ObjectEntry& each : tables.deployment.objects) {
-    if (each.origin == object_.instance) backends_.emplace_back(tables, each);
+    if (each.origin == object_.instance) backends_.push_back(capabilities_of(each, tables));
   }
 }
 

@@ -9,11 +9,11 @@
 #include <deque>
 #include <map>
 
+#include "apps/assembly/backend_probe.h"
 #include "apps/lab/check_tally.h"
 #include "apps/lab/plan.h"
 #include "apps/lab/redis/simulated_client.h"
 #include "apps/lab/world/simulated_hosts.h"
-#include "apps/service/capabilities.h"
 #include "core/base/result.h"
 
 namespace parley::resp {
@@ -107,7 +107,7 @@ class RedisWorkload {
   const WorkloadPlan& plan_;
   std::size_t position_;
   const ObjectEntry& object_ = tables_.deployment.objects[position_];
-  std::vector<Capabilities> backends_{Capabilities{tables_, object_}};
+  std::vector<Capabilities> backends_{capabilities_of(object_, tables_)};
   std::vector<void (*)(RedisWorkload&)> mix_;
   std::uint64_t quota_;
   Prng prng_;

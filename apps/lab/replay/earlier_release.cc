@@ -50,7 +50,8 @@ std::shared_ptr<const Tables> tables_of_earlier_release(const Tables& tables,
   earlier->tables = tables;
   earlier->tables.catalogue = &earlier->catalogue;
   for (const ObjectEntry& object : tables.deployment.objects) {
-    const std::uint64_t gained = guarantees_gained({tables, object});
+    const std::uint64_t gained =
+        guarantees_gained({backend_name_of(object), tables.backend_guarantees(object)});
     if (gained == 0) continue;
     Plugin backend = *tables.catalogue->find(PARLEY_KIND_BACKEND, object.backend.name);
     parley_plugin& descriptor = earlier->descriptors.emplace_back(*backend.descriptor);

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "apps/assembly/backend_probe.h"
 #include "apps/service/comparison/state_comparison.h"
 #include "apps/service/member_changer.h"
 #include "apps/service/resp_settings.h"
@@ -38,6 +39,9 @@ class SimulatedHosts::Host final : public ServiceDriver {
   PrincipalId node() const { return node_; }
   std::uint64_t incarnation() const { return incarnation_; }
 
+  Capabilities probe_capabilities(const ObjectEntry& object, const Tables& tables) const override {
+    return capabilities_of(object, tables);
+  }
   Duration now() const override { return all_.world_.now() - booted_ + 1s; }
   Duration wall_clock() const override { return all_.wall_time(node_); }
   std::uint64_t draw_number() override { return ++all_.last_number_ << 1; }

@@ -15,16 +15,6 @@
 #include "core/loader/sha256.h"
 
 namespace parley::matrix {
-namespace {
-
-Result<OpenedDeployment> open_store(const StoreDeployment& store) {
-  std::string problems;
-  auto opening = open_deployment(store.write(), {.exploration = true, .problems = &problems});
-  if (auto* opened = std::get_if<OpenedDeployment>(&opening)) return std::move(*opened);
-  return Error{ErrorCode::Configuration, problems};
-}
-
-}  // namespace
 
 class SimulatedStore final : public Cluster, private ClusterObserver {
  public:
@@ -143,7 +133,7 @@ class SimulatedStore final : public Cluster, private ClusterObserver {
 
   Status reload_mechanisms(const Words& mechanisms) override {
     store_.mechanisms = mechanisms;
-    Result<OpenedDeployment> next = open_store(store_);
+    Result<OpenedDeployment> next = store_.open();
     if (!next) return next.error();
     for (const Plugin* plugin : next->catalogue->of_kind(PARLEY_KIND_AUTHENTICATOR))
       reload_catalogue_.add(*plugin);
@@ -263,7 +253,7 @@ Result<std::unique_ptr<Cluster>> make_simulated_cluster(const StoreDeployment& s
   StoreDeployment simulated = store;
   simulated.signature =
       "ideal";  // Real signatures would take most of the time, and no node forges.
-  Result<OpenedDeployment> opened = open_store(simulated);
+  Result<OpenedDeployment> opened = simulated.open();
   if (!opened) return opened.error();
   const Result<std::shared_ptr<const Tables>> tables =
       make_tables(opened->deployment, *opened->catalogue, &sha256);

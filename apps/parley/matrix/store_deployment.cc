@@ -6,7 +6,6 @@
 #include <fstream>
 #include <sstream>
 
-#include "apps/host/startup/opened_deployment.h"
 #include "apps/parley/matrix/suite.h"
 #include "apps/text/json_writer.h"
 
@@ -30,7 +29,6 @@ Status install_plugin(const fs::path& file, StoreDeployment& store) {
     return Error{ErrorCode::Configuration, "--cluster: expected a plugin of the kind backend"};
   }
   store.backend = "use = " + json_quoted(plugin.facts->name) + '\n';
-  store.guarantees = plugin.facts->guarantees;
   std::error_code error;
   fs::copy_file(file, store.directory / "plugins" / (plugin.facts->name + ".so"), error);
   if (error) return Error{ErrorCode::Io, "cannot copy the plugin: " + error.message()};
@@ -55,12 +53,16 @@ Result<StoreDeployment> StoreDeployment::prepare(const fs::path& file, const Wor
   for (const bool has_gateway : {false, true}) {
     store.layout.has_gateway = has_gateway;
     const DeploymentReading reading = read_without_secrets(store.write(), {});
-    if (reading.ok()) {
-      if (is_source(file)) store.guarantees = reading.backends.front().descriptor->guarantees;
-      return store;
-    }
+    if (reading.ok()) return store;
     if (problems.empty() || reading.report().size() < problems.size()) problems = reading.report();
   }
+  return Error{ErrorCode::Configuration, problems};
+}
+
+Result<OpenedDeployment> StoreDeployment::open() const {
+  std::string problems;
+  auto opening = open_deployment(write(), {.exploration = true, .problems = &problems});
+  if (auto* opened = std::get_if<OpenedDeployment>(&opening)) return std::move(*opened);
   return Error{ErrorCode::Configuration, problems};
 }
 

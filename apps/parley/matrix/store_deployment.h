@@ -7,6 +7,7 @@
 #include <filesystem>
 #include <map>
 
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/lab/matrix/cluster.h"
 
 namespace parley::matrix {
@@ -27,10 +28,11 @@ struct StoreDeployment {
 
   /// Writes the file into `directory`, and returns its path.
   fs::path write(const std::string& name = "store") const;
+  /// Writes the file, and loads its plugins.
+  Result<OpenedDeployment> open() const;
 
   fs::path directory;
   std::string backend{};  ///< The lines of its table.
-  std::uint64_t guarantees = 0;
   Layout layout{};
   Words mechanisms{"hmac_sha256"};
   std::string signature = "ed25519";               ///< Only a Byzantine backend signs.

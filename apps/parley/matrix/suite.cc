@@ -8,6 +8,7 @@
 #include <fstream>
 #include <thread>
 
+#include "apps/assembly/backend_probe.h"
 #include "apps/host/os/child.h"
 #include "apps/host/startup/exit_codes.h"
 #include "apps/parley/matrix/process_cluster.h"
@@ -82,7 +83,11 @@ Result<Cell> run_here(const fs::path& file, const SuiteOptions& options,
   const Scenario& scenario = *found;
   Result<StoreDeployment> store = StoreDeployment::prepare(file, options.settings, directory);
   if (!store) return store.error();
-  const Capabilities capabilities{file.filename(), store->guarantees};
+  const Result<OpenedDeployment> opened = store->open();
+  if (!opened) return opened.error();
+  const auto& objects = opened->deployment.objects;
+  const Capabilities capabilities = capabilities_of(
+      *std::ranges::find(objects, store_object, &ObjectEntry::name), *opened->catalogue);
   if (capabilities.has(scenario.needs)) store->layout.extra = scenario.extra;
   const Result<std::unique_ptr<Cluster>> cluster =
       options.cluster == "processes" ? make_process_cluster(*store)

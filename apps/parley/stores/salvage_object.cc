@@ -7,6 +7,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "apps/assembly/backend_probe.h"
 #include "apps/control/code/code_record.h"
 #include "apps/control/start/first_contact.h"
 #include "apps/host/startup/failure.h"
@@ -15,7 +16,6 @@
 #include "apps/parley/stores/node_directory.h"
 #include "apps/parley/stores/salvaged_state.h"
 #include "apps/parley/stores/stored_copy.h"
-#include "apps/service/capabilities.h"
 #include "apps/service/handover/handover_object.h"
 #include "apps/service/object_status.h"
 #include "apps/service/partitions/session_partitions.h"
@@ -55,7 +55,7 @@ Status check_backend(const Tables& tables, const StoredCopy& copy, bool has_regi
         "object " + object.name + ": salvage is not supported by backend " + backend + ": " + why};
   };
   if (sessions == nullptr ||
-      (!has_registers && !Capabilities{tables, object}.declares(PARLEY_GUARANTEE_LOG)))
+      (!has_registers && !capabilities_of(object, tables).declares(PARLEY_GUARANTEE_LOG)))
     return refusal("only the backend itself can read its records");
   if (!has_registers) return {};
   if (!SessionPartitions{*sessions}.can_merge())
@@ -173,7 +173,7 @@ Result<SalvagedState> salvage_state(const SalvageRequest& request, const Tables&
   const ObjectEntry& object = source.object;
   const InstanceId instance = object.instance;
   const std::unique_ptr<Machine> machine =
-      !source.is_former && Capabilities{tables, object}.declares(PARLEY_GUARANTEE_PARTITIONS)
+      !source.is_former && capabilities_of(object, tables).declares(PARLEY_GUARANTEE_PARTITIONS)
           ? tables.instance(object.instance)->create(object.membership.order.front(), nullptr)
           : nullptr;
   const auto* const registers = dynamic_cast<const PartitionedBackend*>(backend_in(machine.get()));

@@ -16,6 +16,10 @@ BackupSource backup_source_of(ObjectService& objects, const ObjectEntry& entry, 
   BackupSource source{id, &entry};
   source.clock_offset = driver.wall_clock() - driver.now();
   if (driver.suspension(id) != nullptr) return source;
+  if (const Capabilities& backend = objects.capabilities(entry); !backend.has(Capability::Backup)) {
+    source.refusal = backend.refusal(Capability::Backup) + "; export it instead";
+    return source;
+  }
   const ReplicaSupervisor* const supervisor = objects.supervisor_of(id);
   if (supervisor == nullptr || supervisor->engine().marks() == nullptr) {
     source.refusal = "its backend keeps no single log; export it instead";

@@ -31,7 +31,7 @@ std::optional<Outcome> successful_outcome(const ServiceAnswer& answer) {
 
 std::string transfer_refusal(const ObjectService& objects, InstanceId object) {
   const ObjectEntry& entry = *objects.tables().deployment.object(object);
-  const Capabilities backend{objects.tables(), entry};
+  const Capabilities& backend = objects.capabilities(entry);
   if (!backend.has(Capability::Export)) return backend.refusal(Capability::Export);
   if (backend.has(Capability::WholeState)) return {};
   const PartitionUpkeep* const partitions = objects.supervisor_of(object)->partitions();

@@ -7,6 +7,8 @@
 #include <iostream>
 
 #include "apps/lab/apply/step_faults.h"
+#include "apps/service/capabilities.h"
+#include "core/api/managed_object.h"
 #include "tests/sim/node/changing_cluster.h"
 
 namespace parley::apply_test {
@@ -94,6 +96,110 @@ TEST(ApplySimulationTest, APlanRefusesNodesForWhichAHierarchyHasNoRoom) {
     EXPECT_EQ(plan.ok(), row.is_accepted) << text;
     EXPECT_EQ(text.find("no room for c7:") != std::string::npos, row.names_c7) << text;
   }
+}
+
+/// The least that a backend must do: it applies what is pushed, and has no optional interface.
+class MinimalBackend : public Machine {
+ public:
+  explicit MinimalBackend(const Object& initial) : state_(initial.clone()) {}
+
+  void step(const Input& input, Effects& effects) override {
+    const auto* const call = std::get_if<Submit>(&input);
+    if (call == nullptr) return;
+    Outcome outcome{.branch = 1};
+    if (call->port == port_invoke) method_ = decode_invoke(call->value).value().method;
+    if (call->port == port_push) outcome.value = state_->apply(method_);
+    effects.push_back(Reply{call->request, SharedBytes{encode_outcome(outcome)}});
+  }
+  void encode(StateWriter& out) const override { out.bytes(method_); }
+  std::unique_ptr<Machine> clone() const override {
+    return std::make_unique<MinimalBackend>(*state_);
+  }
+  const Object& state() const { return *state_; }
+
+ private:
+  std::unique_ptr<Object> state_;
+  Bytes method_;
+};
+
+struct BackendWithState final : MinimalBackend, ObservableBackend {
+  using MinimalBackend::MinimalBackend;
+  const Object* committed_state() const override { return &state(); }
+};
+
+/// It has the interface, but keeps the default that shows nothing.
+struct BackendWithoutState final : MinimalBackend, ObservableBackend {
+  using MinimalBackend::MinimalBackend;
+};
+
+template <class Backend>
+struct MinimalFactory final : BackendFactory {
+  std::uint32_t invokes_per_pull_max() const override { return 1; }
+  std::unique_ptr<Machine> create(const BackendSpec& spec) const override {
+    return std::make_unique<Backend>(spec.initial);
+  }
+};
+
+/// The ids of the capabilities that a plan warns of.
+Names lost_capabilities(const changes::ChangeFiles& files, const revision::DocumentReader& read) {
+  const auto first =
+      revision::first_revision(read({.content = files.first})->deployment, files.first);
+  const auto plan =
+      plan_change(first, {files.applied.front()}, {first.present(), first.present()}, read);
+  if (!plan) return {plan.error().message};
+  Names lost;
+  for (const CapabilityName& each : capability_names()) {
+    const std::string warning = "kv loses a capability: " + std::string{each.description} + " are";
+    for (const std::string& line : plan->warnings) {
+      if (line.starts_with(warning)) lost.emplace_back(each.id);
+    }
+  }
+  return lost;
+}
+
+TEST(ApplySimulationTest, APlanNamesTheCapabilitiesThatABundledBackendLacks) {
+  const std::map<std::string, Names> rows{{"chain", {}},
+                                          {"primary_backup", {}},
+                                          {"vertical_paxos", {}},
+                                          {"program", {}},
+                                          {"pbft", {"scripts", "sync", "recover"}}};
+  for (const auto& [backend, lost] : rows) {
+    const SimulatedDeployment lab = changing({"multi_paxos", backend});
+    const changes::ChangeFiles& files = *lab.simulator->options().changes;
+    EXPECT_EQ(lost_capabilities(files, files.read), lost) << backend;
+  }
+}
+
+TEST(ApplySimulationTest, APlanNamesWhatABackendLacksWhateverItDeclares) {
+  const SimulatedDeployment lab = changing({"multi_paxos", "program"});
+  const changes::ChangeFiles& files = *lab.simulator->options().changes;
+  const parley_plugin descriptor = [] {
+    parley_plugin minimal{};
+    minimal.kind = PARLEY_KIND_BACKEND;
+    minimal.name = "minimal";
+    minimal.version = "1.0.0";
+    minimal.guarantees = PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG;
+    return minimal;
+  }();
+  const auto lost_with = [&](const std::shared_ptr<BackendFactory>& factory) {
+    return lost_capabilities(files, [&](revision::Document document) {
+      const bool is_changed = std::exchange(document.content, files.first) != files.first;
+      Result<revision::Contents> contents = files.read(document);
+      if (!contents || !is_changed) return contents;
+      const auto catalogue = std::make_shared<Catalogue>(*contents->catalogue);
+      catalogue->add({&descriptor, factory});
+      contents->catalogue = catalogue;
+      contents->deployment.objects.front().backend = {"minimal"};
+      return contents;
+    });
+  };
+  const Names all{"scripts",        "events",         "tracking",
+                  "sync",           "backup",         "recover",
+                  "memory_metrics", "leader_reports", "leadership_transfer"};
+  EXPECT_EQ(lost_with(std::make_shared<MinimalFactory<MinimalBackend>>()), all);
+  EXPECT_EQ(lost_with(std::make_shared<MinimalFactory<BackendWithoutState>>()), all);
+  EXPECT_EQ(lost_with(std::make_shared<MinimalFactory<BackendWithState>>()),
+            (Names{"scripts", "recover", "leader_reports", "leadership_transfer"}));
 }
 
 TEST(ApplySimulationTest, NodesLeaveAndReturnAndTheRunRepeatsExactly) {

@@ -36,6 +36,10 @@ class BackgroundWorkTest : public ::testing::Test, public ServiceDriver {
   void request(InstanceId /*instance*/, PortId /*port*/, ByteView /*value*/, Duration /*timeout*/,
                Answer /*answer*/) override {}
   void on_supervised(const ReplicaSupervisor& /*supervisor*/) override {}
+  Capabilities probe_capabilities(const ObjectEntry& /*object*/,
+                                  const Tables& /*tables*/) const override {
+    return {"none", 0};
+  }
   std::function<bool()> watch_copies(InstanceId /*object*/) override {
     return [this] { return lacks_memory_; };
   }
