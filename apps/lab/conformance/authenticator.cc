@@ -266,29 +266,46 @@ class AuthenticatorSuite {
   }
 
   /// A rule for mechanisms that declare AUTHENTICATES; others have nothing to keep.
-  void expect_authentic(const char* rule, bool held, std::string detail = {}) {
+  void expect_authentic(const char* rule, bool held, const Breach& otherwise) {
     if (!declares(PARLEY_GUARANTEE_AUTHENTICATES)) {
-      expect(findings_, rule, true, "not applicable: it does not declare that it authenticates");
+      skip(rule, "it does not declare that it authenticates");
     } else {
-      expect(findings_, rule, held, std::move(detail));
+      expect(findings_, rule, held, otherwise);
     }
   }
 
+  void skip(const char* rule, const std::string& why) {
+    add_finding(findings_, Finding::kept(rule, "not applicable: " + why));
+  }
+
+  /// For a check that begins with `evidence_`.
+  Breach after_sealing(const std::string& step, std::string seen = "check returned true") const {
+    return {std::move(seen), "principal 0 seals " + quoted_bytes(message_) +
+                                 " for principal 1, which gives " + quoted_bytes(evidence_) + '\n' +
+                                 step};
+  }
+
   void check_declarations() {
+    const auto declared = [](const char* what) {
+      return Breach{std::string{"it declares "} + what, "the descriptor's guarantees are read"};
+    };
     const bool restricted = declares(PARLEY_GUARANTEE_NEEDS_PRIVATE_LINK) ||
                             declares(PARLEY_GUARANTEE_EXPLORATION_ONLY);
     expect(
         findings_,
         "a mechanism that does not authenticate requires a private link or is for exploration only",
-        declares(PARLEY_GUARANTEE_AUTHENTICATES) || restricted);
+        declares(PARLEY_GUARANTEE_AUTHENTICATES) || restricted,
+        declared("none of AUTHENTICATES, NEEDS_PRIVATE_LINK and EXPLORATION_ONLY"));
     expect(
         findings_, "a mechanism that auditors can verify also authenticates",
-        !declares(PARLEY_GUARANTEE_CONVINCES_AUDITORS) || declares(PARLEY_GUARANTEE_AUTHENTICATES));
+        !declares(PARLEY_GUARANTEE_CONVINCES_AUDITORS) || declares(PARLEY_GUARANTEE_AUTHENTICATES),
+        declared("CONVINCES_AUDITORS without AUTHENTICATES"));
     expect(findings_,
            "a mechanism that authenticates uses keys or another party, or is for exploration only",
            !declares(PARLEY_GUARANTEE_AUTHENTICATES) || restricted ||
                declares(PARLEY_GUARANTEE_INTERACTIVE) ||
-               factory_.key_material() != KeyMaterial::None);
+               factory_.key_material() != KeyMaterial::None,
+           declared("AUTHENTICATES without INTERACTIVE, and its key material is None"));
   }
 
   void check_key_pairs() {
@@ -297,17 +314,23 @@ class AuthenticatorSuite {
     const KeyPair second = factory_.make_key_pair(entropy);
     const KeyPair other = factory_.make_key_pair(Bytes(32, 8));
     const bool has_pairs = factory_.key_material() == KeyMaterial::KeyPair;
+    const char* const steps = "make_key_pair gets 32 bytes of 7 twice, and then 32 bytes of 8";
     expect(findings_, rule_pairs,
-           first.private_key == second.private_key && first.public_key == second.public_key);
+           first.private_key == second.private_key && first.public_key == second.public_key,
+           {"the first two pairs differ", steps});
     expect(findings_, "a mechanism generates key pairs if and only if it uses them",
-           has_pairs == !first.private_key.empty() && has_pairs == !first.public_key.empty());
+           has_pairs == !first.private_key.empty() && has_pairs == !first.public_key.empty(),
+           {has_pairs ? "its key material is KeyPair, but a key is empty"
+                      : "its key material is not KeyPair, but it made a key",
+            steps});
     expect(findings_, "different entropy produces different key pairs",
            !has_pairs ||
-               (first.public_key != other.public_key && first.private_key != other.private_key));
+               (first.public_key != other.public_key && first.private_key != other.private_key),
+           {"the first and the last pair share a key", steps});
     begin_rule(findings_, rule_entropy);
-    expect(findings_, rule_entropy,
-           (static_cast<void>(factory_.make_key_pair({})),
-            static_cast<void>(factory_.make_key_pair(Bytes(31, 1))), true));
+    static_cast<void>(factory_.make_key_pair({}));
+    static_cast<void>(factory_.make_key_pair(Bytes(31, 1)));
+    add_finding(findings_, Finding::kept(rule_entropy));
   }
 
   /// Whether there is any evidence to go on with.
@@ -317,17 +340,22 @@ class AuthenticatorSuite {
       const Bytes text = random_bytes(prng, size);
       begin_rule(findings_, rule_seals);
       const std::optional<Bytes> evidence = honest_.seal(issuer, text, verifier);
-      const std::string detail = "message of " + std::to_string(size) + " bytes";
-      if (!expect(findings_, rule_seals, evidence.has_value(), detail)) {
+      const std::string steps =
+          "principal 0 seals " + std::to_string(size) + " random bytes for principal 1";
+      if (!expect(findings_, rule_seals, evidence.has_value(), {"it got no evidence", steps})) {
         return false;
       }
       begin_rule(findings_, rule_verifies);
-      expect(findings_, rule_verifies, convinces(verifier, issuer, text, *evidence), detail);
+      expect(findings_, rule_verifies, convinces(verifier, issuer, text, *evidence),
+             {"check returned false", steps + "\nprincipal 1 checks the evidence"});
       begin_rule(findings_, rule_deterministic);
       expect(findings_, rule_deterministic, honest_.seal(issuer, text, verifier) == evidence,
-             detail);
+             {"the two results differ", steps + "\nit seals them again"});
       expect(findings_, "evidence fits within the size limit of a frame",
-             evidence->size() <= limits::evidence_size_max, detail);
+             evidence->size() <= limits::evidence_size_max,
+             {"it has " + std::to_string(evidence->size()) + " bytes, and the limit is " +
+                  std::to_string(limits::evidence_size_max),
+              steps});
     }
     evidence_ = *honest_.seal(issuer, message_, verifier);
     return true;
@@ -336,37 +364,50 @@ class AuthenticatorSuite {
   void check_parts() {
     const bool pending = !honest_[issuer].seal(message_, {verifier}).has_value();
     const bool has_machine = honest_[issuer].machine() != nullptr;
-    expect(findings_, rule_machine, has_machine == declares(PARLEY_GUARANTEE_INTERACTIVE));
+    expect(findings_, rule_machine, has_machine == declares(PARLEY_GUARANTEE_INTERACTIVE),
+           {has_machine ? "it has one, but does not declare INTERACTIVE"
+                        : "it declares INTERACTIVE, but has none",
+            "principal 0 is asked for its machine"});
     expect(findings_, "evidence is pending only if there is a Machine part",
-           !pending || has_machine);
+           !pending || has_machine,
+           {"seal returned nothing, and machine returned null",
+            "principal 0 seals " + quoted_bytes(message_) + " for principal 1"});
     if (!pending || !has_machine) return;
     begin_rule(findings_, rule_lost);
-    std::string missed;
+    std::optional<Breach> missed;
     for (std::uint32_t from = 0; from < principals_count; ++from) {
       for (int lost = 1; lost <= 4; ++lost) {
         const auto evidence = honest_.ask_machines(PrincipalId{from}, message_, lost);
         if (evidence && convinces(verifier, PrincipalId{from}, message_, *evidence)) continue;
-        missed = std::to_string(lost) + " lost, issuer " + std::to_string(from);
+        missed = Breach{evidence ? "the evidence does not verify"
+                                 : "no evidence came, although all timers fired",
+                        "the machine of principal " + std::to_string(from) +
+                            " is asked for evidence\nthe first " + std::to_string(lost) +
+                            " messages are lost"};
       }
     }
-    expect(findings_, rule_lost, missed.empty(), missed);
+    expect_no_breach(findings_, rule_lost, missed);
   }
 
   void check_third_party() {
     const bool elsewhere = convinces(other_verifier, issuer, message_, evidence_);
     if (declares(PARLEY_GUARANTEE_NEEDS_PRIVATE_LINK)) {
-      expect(findings_, rule_third_party, true,
-             "not applicable: the link authenticates the sender");
-      return;
+      return skip(rule_third_party, "the link authenticates the sender");
     }
-    expect(findings_, "evidence that is produced once for all verifiers verifies at each of them",
-           factory_.seals_per_verifier() || elsewhere);
+    expect(
+        findings_, "evidence that is produced once for all verifiers verifies at each of them",
+        factory_.seals_per_verifier() || elsewhere,
+        after_sealing("principal 2, which was a verifier too, checks it", "check returned false"));
     expect(findings_, "evidence for one verifier does not verify at another",
            !factory_.seals_per_verifier() || declares(PARLEY_GUARANTEE_CONVINCES_AUDITORS) ||
-               !elsewhere);
-    expect(findings_, rule_third_party,
-           convinces(third_party, issuer, message_, evidence_) ==
-               declares(PARLEY_GUARANTEE_CONVINCES_AUDITORS));
+               !elsewhere,
+           after_sealing("principal 2 checks it"));
+    const bool is_convinced = convinces(third_party, issuer, message_, evidence_);
+    expect(
+        findings_, rule_third_party, is_convinced == declares(PARLEY_GUARANTEE_CONVINCES_AUDITORS),
+        after_sealing("principal 3, which was no verifier, checks it",
+                      is_convinced ? "check returned true, but CONVINCES_AUDITORS is not declared"
+                                   : "check returned false, but CONVINCES_AUDITORS is declared"));
   }
 
   void check_tampering() {
@@ -378,7 +419,9 @@ class AuthenticatorSuite {
       if (convinces(verifier, issuer, text, evidence_)) accepted = "bit " + std::to_string(bit);
       text[bit / 8] ^= mask;
     }
-    expect_authentic(rule_message, accepted.empty(), accepted);
+    expect_authentic(
+        rule_message, accepted.empty(),
+        after_sealing("principal 1 checks it after " + accepted + " of the message was flipped"));
     check_damaged_evidence();
 
     begin_rule(findings_, rule_random);
@@ -386,9 +429,11 @@ class AuthenticatorSuite {
     accepted.clear();
     for (std::size_t size = 0; size < 200; ++size) {
       const Bytes guess = random_bytes(prng, size);
-      if (convinces(verifier, issuer, message_, guess)) accepted = std::to_string(size) + " bytes";
+      if (convinces(verifier, issuer, message_, guess)) accepted = quoted_bytes(guess);
     }
-    expect_authentic(rule_random, accepted.empty(), accepted);
+    expect_authentic(rule_random, accepted.empty(),
+                     {"check returned true", "principal 1 checks " + quoted_bytes(message_) +
+                                                 " with the evidence " + accepted});
   }
 
   /// Whether `verifier` can exchange the evidence for some that convinces everybody. Nullopt: the
@@ -418,7 +463,9 @@ class AuthenticatorSuite {
                                                  : rule_damaged;
     begin_rule(findings_, rule);
     if (traits.needs_confirmation) {
-      expect(findings_, rule, confirms(evidence_).value_or(false), "undamaged evidence");
+      expect(findings_, rule, confirms(evidence_).value_or(false),
+             after_sealing("principal 1 has it confirmed",
+                           "the confirmation was declined, or does not verify everywhere"));
     }
     constexpr std::size_t bits_max = 1'024;  // A signature's all; a certificate chain's sample.
     const std::size_t bits = evidence_.size() * 8;
@@ -428,7 +475,7 @@ class AuthenticatorSuite {
     for (std::size_t bit = 0; bit < bits; bit += stride) {
       const auto mask = static_cast<std::uint8_t>(1u << (bit % 8));
       damaged[bit / 8] ^= mask;
-      if (misses_damage(damaged)) accepted = "bit " + std::to_string(bit);
+      if (misses_damage(damaged)) accepted = "bit " + std::to_string(bit) + " flipped";
       damaged[bit / 8] ^= mask;
     }
     damaged.push_back(0);
@@ -437,37 +484,46 @@ class AuthenticatorSuite {
       damaged.resize(evidence_.size() - 1);
       if (convinces(verifier, issuer, message_, damaged)) accepted = "one byte less";
     }
-    expect_authentic(rule, accepted.empty(), accepted);
+    expect_authentic(rule, accepted.empty(),
+                     after_sealing("the evidence is checked with " + accepted,
+                                   "the damaged evidence was accepted"));
   }
 
   void check_names() {
-    expect_authentic(rule_issuer, !convinces(verifier, other_verifier, message_, evidence_) &&
-                                      !convinces(verifier, third_party, message_, evidence_));
+    expect_authentic(rule_issuer,
+                     !convinces(verifier, other_verifier, message_, evidence_) &&
+                         !convinces(verifier, third_party, message_, evidence_),
+                     after_sealing("principal 1 checks it with the issuers 2 and 3"));
     expect_authentic("evidence does not verify when it is reflected back to its issuer",
-                     !convinces(issuer, verifier, message_, evidence_));
+                     !convinces(issuer, verifier, message_, evidence_),
+                     after_sealing("principal 0 checks it with the issuer 1"));
     static_cast<void>(convinces(verifier, PrincipalId{UINT32_MAX}, message_, evidence_));
     const std::optional<Bytes> others = honest_.seal(other_verifier, message_, verifier);
     expect_authentic("two issuers' evidence for one message differs",
-                     others && *others != evidence_);
+                     others && *others != evidence_,
+                     after_sealing("principal 2 seals the same message",
+                                   others ? "it got the same evidence" : "it got no evidence"));
   }
 
   void check_foreign_keys() {
     constexpr const char* rule = "evidence made with other keys does not verify";
     if (factory_.key_material() == KeyMaterial::None) {
-      expect(findings_, rule, true, "not applicable: it has no keys");
-      return;
+      return skip(rule, "it has no keys");
     }
     begin_rule(findings_, rule);
     const Principals foreign{factory_, config_, 99};
     const std::optional<Bytes> forged = foreign.seal(issuer, message_, verifier);
-    expect_authentic(rule, forged && !convinces(verifier, issuer, message_, *forged));
+    expect_authentic(rule, forged && !convinces(verifier, issuer, message_, *forged),
+                     {forged ? "check returned true" : "it got no evidence",
+                      "principal 0 of a deployment with other keys seals " +
+                          quoted_bytes(message_) + "\nprincipal 1 checks it"});
   }
 
   /// Empty keys, keys of the wrong size, of zeros and of noise.
   void check_unfit_keys() {
     if (factory_.key_material() == KeyMaterial::None) {
       for (const char* rule : {rule_unfit_check, rule_unfit_seal, rule_unfit_both}) {
-        expect(findings_, rule, true, "not applicable: it has no keys");
+        skip(rule, "it has no keys");
       }
       return;
     }
@@ -479,7 +535,7 @@ class AuthenticatorSuite {
     }
   }
 
-  void check_unfit_key(const Bytes& key, std::size_t size, const std::string& detail) {
+  void check_unfit_key(const Bytes& key, std::size_t size, const std::string& keys) {
     constexpr std::size_t secret_size = 32;
     begin_rule(findings_, rule_unfit_check);
     const Ring ring = Ring::filled_with(key);
@@ -487,16 +543,21 @@ class AuthenticatorSuite {
     const std::unique_ptr<Authenticator> mute = factory_.create(issuer, ring, config_);
     expect_authentic(
         rule_unfit_check,
-        !deaf->check(issuer, message_, evidence_) && !deaf->check(issuer, message_, {}), detail);
+        !deaf->check(issuer, message_, evidence_) && !deaf->check(issuer, message_, {}),
+        after_sealing("principal 1 has " + keys + ", and checks that and empty evidence"));
     begin_rule(findings_, rule_unfit_seal);
+    const std::string sealing = "principal 0 has " + keys + ", and seals " + quoted_bytes(message_);
     const std::optional<Bytes> sealed = mute->seal(message_, PrincipalSet{verifier});
-    expect_authentic(rule_unfit_seal, !sealed || !convinces(verifier, issuer, message_, *sealed),
-                     detail);
+    expect_authentic(
+        rule_unfit_seal, !sealed || !convinces(verifier, issuer, message_, *sealed),
+        {"check returned true", sealing + "\nprincipal 1 has valid keys, and checks it"});
     // Noise of the right size is a secret that both may share.
     const bool shared = factory_.key_material() == KeyMaterial::PairSecret && size == secret_size &&
                         key != Bytes(size, 0);
     if (shared) return;
-    expect_authentic(rule_unfit_both, !sealed || !deaf->check(issuer, message_, *sealed), detail);
+    expect_authentic(
+        rule_unfit_both, !sealed || !deaf->check(issuer, message_, *sealed),
+        {"check returned true", sealing + "\nprincipal 1 has the same keys, and checks it"});
   }
 
   const AuthenticatorFactory& factory_;

@@ -5,11 +5,13 @@
 // serves here is a write-once cell, which every backend can: its first method
 // decides everything.
 #include "apps/assembly/runners/object_role.h"
+#include "apps/lab/conformance/backend_subject.h"
 #include "apps/lab/conformance/branches.h"
 #include "apps/lab/conformance/cell.h"
 #include "apps/lab/conformance/conformance.h"
 #include "apps/lab/conformance/contention.h"
 #include "apps/lab/conformance/default_config.h"
+#include "apps/lab/conformance/effect_text.h"
 #include "apps/lab/conformance/hand_caller.h"
 #include "apps/lab/conformance/machine_network.h"
 #include "apps/lab/conformance/rehearsal.h"
@@ -20,11 +22,12 @@
 namespace parley {
 namespace {
 
-constexpr std::uint32_t members_count = 3;
+constexpr std::uint32_t members_count = BackendSubject::members_count;
 constexpr std::uint32_t callers_count = 2;
 constexpr std::uint32_t seeds_count = 200;
 constexpr std::uint32_t steps_per_seed = 400;
 constexpr std::uint32_t heal_rounds_max = 200;
+constexpr Duration retry_pause = 300ms;
 constexpr std::uint32_t attempts_max = 1'000'000;
 
 constexpr const char* rule_creates = "the factory creates a machine";
@@ -40,73 +43,112 @@ constexpr const char* rule_mangled =
 constexpr const char* rule_agreement =
     "members never decide differently, despite message loss, duplication, "
     "reordering and crashes";
+constexpr const char* rule_results = "a push that is Ok returns what was decided";
+constexpr const char* rule_outcomes =
+    "every call is answered with an outcome that is valid for its port";
+constexpr const char* rule_heals = "once the network heals, calls succeed";
 
-struct Subject {
-  const BackendFactory& factory;
-  Config config;
-  Cell initial{};
+Breach answer_to(const char* call, const std::optional<Outcome>& outcome,
+                 const MachineNetwork& network) {
+  return network.breach(std::string{call} + " was answered " + describe_outcome(outcome));
+}
 
-  MachineNetwork network() const {
-    return MachineNetwork{[this](PrincipalId self) { return make(self); }, members_count};
-  }
-  std::unique_ptr<Machine> make(PrincipalId self) const {
-    return factory.create({.initial = initial,
-                           .config = config,
-                           .hash = stand_in_hash,
-                           .self = self,
-                           .members = {PrincipalId{0}, PrincipalId{1}, PrincipalId{2}},
-                           .role_backend = &serve_object});
-  }
-};
+void check_learning(MachineNetwork& network, Findings& findings) {
+  const auto first_ignorant = [&] {
+    PrincipalId member{0};
+    while (member.value < members_count && !network.decided(member).empty() &&
+           network.decided(member).begin()->first == 1)
+      ++member.value;
+    return member;
+  };
+  // A follower may learn of a commit only with the next heartbeat.
+  const bool everywhere =
+      network.wait_until([&] { return first_ignorant().value == members_count; },
+                         MachineNetwork::wait_max, deliver_everything);
+  expect(findings, "every member learns what was committed, from position 1", everywhere,
+         network.breach(member_text(first_ignorant()) + " has emitted no Decide for position 1"));
+}
 
-void check_calls(const Subject& subject, Findings& findings) {
-  MachineNetwork network = subject.network();
+void check_calls(const MakeMember& make, Findings& findings) {
+  MachineNetwork network{make, members_count};
   network.deliver_all();
-  HandCaller first{network, PrincipalId{0}};
-  expect(findings, rule_no_pull, is_stale(first.invoke("x")));
+  HandCaller first = HandCaller{network, PrincipalId{0}}.patient();
+  const auto unpulled = first.invoke("x");
+  expect(findings, rule_no_pull, is_stale(unpulled), answer_to("the invoke", unpulled, network));
   begin_rule(findings, rule_push_alone);
-  expect(findings, rule_push_alone, is_stale(first.push()));
+  const auto alone = first.push();
+  expect(findings, rule_push_alone, is_stale(alone), answer_to("the push", alone, network));
 
   begin_rule(findings, rule_pull);
   const auto pulled = first.pull();
-  expect(findings, rule_pull, is_ok(pulled) && pulled->value.empty());
+  expect(findings, rule_pull, is_ok(pulled) && pulled->value.empty(),
+         answer_to("a pull of the empty state", pulled, network));
   begin_rule(findings, rule_invoke);
   const auto invoked = first.invoke("x");
-  expect(findings, rule_invoke, is_ok(invoked) && invoked->value == to_bytes("x"));
+  expect(findings, rule_invoke, is_ok(invoked) && invoked->value == to_bytes("x"),
+         answer_to("an invoke with the result 'x'", invoked, network));
   begin_rule(findings, rule_push);
   const auto pushed = first.push();
-  expect(findings, rule_push, is_ok(pushed) && pulled && pushed->position > pulled->position);
+  expect(findings, rule_push, is_ok(pushed) && pulled && pushed->position > pulled->position,
+         network.breach("the pull was answered " + describe_outcome(pulled) + ", and the push " +
+                        describe_outcome(pushed)));
 
   begin_rule(findings, rule_later);
-  HandCaller other{network, PrincipalId{1}};
+  HandCaller other = HandCaller{network, PrincipalId{1}}.patient();
   const auto later = other.pull();
-  expect(findings, rule_later, is_ok(later) && later->value == to_bytes("x"));
+  expect(findings, rule_later, is_ok(later) && later->value == to_bytes("x"),
+         answer_to("a pull of the state 'x'", later, network));
   const auto without = other.call(port_pull, encode_call(PullCall{}));
   expect(findings, "a pull that does not request the state returns none",
-         is_ok(without) && without->value.empty());
-  for (std::uint32_t i = 0; i < members_count; ++i) {
-    network.repeat_publications(PrincipalId{i});
-    network.deliver_all();
-  }
-  bool everywhere = true;
-  for (std::uint32_t i = 0; i < members_count; ++i) {
-    const auto& decided = network.decided(PrincipalId{i});
-    everywhere = everywhere && !decided.empty() && decided.begin()->first == 1;
-  }
-  expect(findings, "every member learns what was committed, from position 1", everywhere);
+         is_ok(without) && without->value.empty(), answer_to("that pull", without, network));
+  check_learning(network, findings);
 }
 
 /// One run of callers, each calling again and again, over a network with every
 /// fault that a crash-fault protocol must stand.
 class Schedule {
  public:
-  Schedule(const Subject& subject, std::uint64_t seed)
-      : network_(subject.network()), random_(seed) {
+  Schedule(const BackendSubject& subject, std::uint64_t seed, Breaches& breaches)
+      : network_(subject.network("seed " + std::to_string(seed))),
+        random_(seed),
+        breaches_(breaches) {
+    if (seed % 2 == 0) subject.await_leader(network_);
     for (std::uint32_t i = 0; i < callers_count; ++i) {
       callers_.push_back(
           {ObjectClient{to_bytes("value-" + std::to_string(i)), attempts_max}, PrincipalId{i}, {}});
     }
   }
+
+  void run() {
+    hurt();
+    heal();
+    breaches_.add(rule_agreement, network_.breach_of_agreement());
+    const auto first = network_.decided().find(1);
+    const bool is_decided = first != network_.decided().end();
+    for (const Bytes& result : results_) {
+      breaches_.check(
+          rule_results, is_decided && equal(first->second, result), network_.steps(), [&] {
+            return "a push returned " + quoted_bytes(result) + ", but position 1 holds " +
+                   (is_decided ? quoted_bytes(first->second) : "nothing");
+          });
+    }
+    for (const Caller& caller : callers_) {
+      breaches_.check(rule_heals, caller.client.done(), network_.steps(), [&] {
+        return "the caller of " + quoted_bytes(caller.client.method()) + " at " +
+               member_text(caller.member) +
+               (caller.client.waiting() ? " gets no answer" : " is still refused") +
+               ", although all members are up and all messages arrive";
+      });
+    }
+  }
+
+ private:
+  struct Caller {
+    ObjectClient client;
+    PrincipalId member;
+    std::optional<RequestId> request;
+    PortId port{};
+  };
 
   void hurt() {
     for (std::uint32_t i = 0; i < steps_per_seed; ++i) {
@@ -116,9 +158,9 @@ class Schedule {
     }
   }
 
-  /// Effect: everybody comes up, messages arrive, timers fire only when nothing
-  /// else can happen. Returns whether every caller got its method committed.
-  bool heal() {
+  /// Brings everybody up and delivers all messages. Time passes while a caller waits, and after it
+  /// was refused.
+  void heal() {
     for (std::uint32_t i = 0; i < members_count; ++i) {
       if (!network_.up(PrincipalId{i})) network_.restart(PrincipalId{i});
     }
@@ -128,33 +170,16 @@ class Schedule {
       Caller& caller = callers_[callers_[0].client.done() ? callers_.size() - 1 : 0];
       next_call(caller);
       settle();
-      if (caller.client.waiting()) network_.fire_timer(caller.member);
+      const auto is_answered = [&] {
+        take_replies();
+        return !caller.client.waiting();
+      };
+      if (!network_.wait_until(is_answered, MachineNetwork::wait_max, deliver_everything)) return;
+      if (caller.client.pulling())
+        network_.wait_until([] { return false; }, retry_pause, deliver_everything);
       settle();
     }
-    return all_done();
   }
-
-  const MachineNetwork& network() const { return network_; }
-
-  /// Every push that was answered Ok returned what was decided first.
-  bool results_agree() const {
-    const auto first = network_.decided().find(1);
-    for (const Bytes& result : results_) {
-      if (first == network_.decided().end() || !equal(first->second, result)) return false;
-    }
-    return true;
-  }
-
-  /// Whether only the outcomes that object.h lists were given, each to a call of its port.
-  const std::string& bad_outcome() const { return bad_outcome_; }
-
- private:
-  struct Caller {
-    ObjectClient client;
-    PrincipalId member;
-    std::optional<RequestId> request;
-    PortId port{};
-  };
 
   void one_step() {
     const std::uint64_t dice = random_.below(100);
@@ -188,7 +213,7 @@ class Schedule {
     if (!network_.up(caller.member)) return;
     const auto due = caller.client.next();
     if (!due) return;
-    caller.request = RequestId{++requests_count_};
+    caller.request = network_.new_request();
     caller.port = due->port;
     network_.submit(caller.member, *caller.request, due->port, due->value);
   }
@@ -226,18 +251,18 @@ class Schedule {
   }
 
   void judge(PortId port, const std::optional<Outcome>& outcome) {
-    if (!bad_outcome_.empty()) return;
-    if (!outcome) {
-      bad_outcome_ = "a reply on port " + std::to_string(port.value) + " is not an Outcome";
-      return;
-    }
-    const auto is = [&](OutcomeKind kind) { return outcome->kind == kind; };
+    const auto is = [&](OutcomeKind kind) { return outcome && outcome->kind == kind; };
     const bool pull = is(OutcomeKind::Preempted) || is(OutcomeKind::NoQuorum);
     const bool push = is(OutcomeKind::Stale) || is(OutcomeKind::Unknown);
-    if (is(OutcomeKind::Ok) || (port == port_pull && pull) || (port == port_push && push)) return;
-    if (port == port_invoke && is(OutcomeKind::Stale)) return;
-    bad_outcome_ = "port " + std::to_string(port.value) + " answered " +
-                   std::to_string(static_cast<int>(outcome->kind));
+    const bool is_valid = is(OutcomeKind::Ok) || (port == port_pull && pull) ||
+                          (port == port_push && push) ||
+                          (port == port_invoke && is(OutcomeKind::Stale));
+    breaches_.check(rule_outcomes, is_valid, network_.steps(), [&] {
+      const char* const call = port == port_pull   ? "a pull"
+                               : port == port_push ? "a push"
+                                                   : "an invoke";
+      return std::string{call} + " was answered " + describe_outcome(outcome);
+    });
   }
 
   bool all_done() const {
@@ -249,56 +274,37 @@ class Schedule {
 
   MachineNetwork network_;
   Prng random_;
+  Breaches& breaches_;
   std::vector<Caller> callers_;
   std::vector<Bytes> results_;  ///< Of pushes that were answered Ok.
-  std::uint64_t requests_count_ = 0;
-  std::string bad_outcome_;
 };
 
-/// The first seed at which a rule broke, and how.
-struct Breach {
-  std::string detail;
-
-  void check(bool kept, std::uint64_t seed, const std::string& how) {
-    if (!kept && detail.empty()) detail = "seed " + std::to_string(seed) + ": " + how;
-  }
-  void report(Findings& findings, const char* rule) const {
-    expect(findings, rule, detail.empty(), detail);
-  }
-};
-
-void check_schedules(const Subject& subject, Findings& findings) {
-  Breach agreement;
-  Breach results;
-  Breach outcomes;
-  Breach liveness;
-  for (std::uint64_t seed = 1; seed <= seeds_count; ++seed) {
-    Schedule schedule{subject, seed};
-    schedule.hurt();
-    const bool committed = schedule.heal();
-    const std::string& disagreement = schedule.network().disagreement();
-    agreement.check(disagreement.empty(), seed, disagreement);
-    results.check(schedule.results_agree(), seed, "a push returned a different value");
-    outcomes.check(schedule.bad_outcome().empty(), seed, schedule.bad_outcome());
-    liveness.check(committed, seed, "a caller is still waiting");
-  }
-  agreement.report(findings, rule_agreement);
-  results.report(findings, "a push that is Ok returns what was decided");
-  outcomes.report(findings, "every call is answered with an outcome that is valid for its port");
-  liveness.report(findings, "once the network heals, calls succeed");
+void check_schedules(const BackendSubject& subject, Findings& findings) {
+  Breaches breaches;
+  for (std::uint64_t seed = 1; seed <= seeds_count; ++seed) Schedule{subject, seed, breaches}.run();
+  expect_no_breaches(findings, {rule_agreement, rule_results, rule_outcomes, rule_heals}, breaches);
 }
 
-void check_recovery(const Subject& subject, Findings& findings) {
-  MachineNetwork network = subject.network();
-  const bool committed = is_ok(HandCaller{network, PrincipalId{0}}.run("kept"));
-  for (std::uint32_t i = 0; i < members_count; ++i) network.crash(PrincipalId{i});
-  for (std::uint32_t i = 0; i < members_count; ++i) network.restart(PrincipalId{i});
+void check_recovery(const MakeMember& make, Findings& findings) {
+  constexpr PrincipalId writer{0};
+  MachineNetwork network{make, members_count};
+  const auto pushed = HandCaller{network, writer}.patient().run("kept");
+  network.restart_all();
   network.deliver_all();
-  const auto pulled = HandCaller{network, PrincipalId{2}}.pull();
-  expect(findings, rule_recovery, committed && is_ok(pulled) && pulled->value == to_bytes("kept"));
+  const auto pulled = HandCaller{network, PrincipalId{2}}.patient().pull();
+  expect(findings, rule_recovery,
+         is_ok(pushed) && is_ok(pulled) && pulled->value == to_bytes("kept"),
+         is_ok(pushed) ? answer_to("a pull of the state 'kept'", pulled, network)
+                       : answer_to("the push before the crash", pushed, network));
+  // A member need not store which entries are committed, so it may have to hear from a leader.
+  network.wait_until([&] { return !network.decided(writer).empty(); }, MachineNetwork::wait_max,
+                     deliver_everything);
+  const std::size_t decided = network.decided(writer).size();
   expect(findings, "a restarted member decides again what it had decided",
-         network.decided(PrincipalId{0}).size() == 1 && network.disagreement().empty(),
-         network.disagreement());
+         decided == 1 && !network.breach_of_agreement(),
+         network.breach_of_agreement().value_or(
+             network.breach("since its restart, " + member_text(writer) + " has decided " +
+                            std::to_string(decided) + " methods instead of 1")));
 }
 
 /// Flips, cuts or extends.
@@ -317,7 +323,7 @@ Bytes mutated(ByteView record, Prng& random) {
 
 /// Every real message arrives mangled at copies of all members. What they do
 /// about it is theirs, but they do it, and the members themselves are untouched.
-void check_mangled_records(const Subject& subject, Findings& findings) {
+void check_mangled_records(const BackendSubject& subject, Findings& findings) {
   MachineNetwork network = subject.network();
   Prng random{7};
   std::uint64_t mangled = 0;
@@ -337,10 +343,9 @@ void check_mangled_records(const Subject& subject, Findings& findings) {
     }
   };
   for (std::uint32_t i = 0; i < members_count; ++i) {
-    HandCaller{network, PrincipalId{i}, drain}.run("v");
+    subject.caller(network, PrincipalId{i}, drain).run("v");
   }
-  expect(findings, rule_mangled, network.disagreement().empty(),
-         std::to_string(mangled) + " corrupted statements");
+  expect_no_breach(findings, rule_mangled, network.breach_of_agreement());
 }
 
 }  // namespace
@@ -350,22 +355,31 @@ Findings check_backend(const Plugin& plugin, const SuiteObserver* observer) {
     return check_byzantine_backend(plugin, observer);
   }
   const auto& factory = *static_cast<const BackendFactory*>(plugin.factory.get());
-  const Subject subject{factory, default_config(*plugin.descriptor)};
+  const Config config = default_config(*plugin.descriptor);
+  const Cell initial;
+  const MakeMember make = [&](PrincipalId self) {
+    return factory.create({.initial = initial,
+                           .config = config,
+                           .hash = stand_in_hash,
+                           .self = self,
+                           .members = {PrincipalId{0}, PrincipalId{1}, PrincipalId{2}},
+                           .role_backend = &serve_object});
+  };
   Findings findings{observer};
-  const auto make = [&](PrincipalId self) { return subject.make(self); };
   begin_rule(findings, rule_creates);
-  if (!expect(findings, rule_creates, make(PrincipalId{0}) != nullptr)) return findings;
+  if (!expect_created(findings, rule_creates, make(PrincipalId{0}) != nullptr)) return findings;
   begin_rule(findings, rule_no_pull);
-  check_calls(subject, findings);
+  check_calls(make, findings);
   begin_rule(findings, rule_recovery);
-  check_recovery(subject, findings);
+  check_recovery(make, findings);
+  const BackendSubject subject{make};
   begin_rule(findings, rule_mangled);
   check_mangled_records(subject, findings);
   rehearse(make, *plugin.descriptor, {}, findings);
   begin_rule(findings, rule_agreement);
   check_schedules(subject, findings);
-  check_contention(make, findings);
-  check_branches(make, factory.invokes_per_pull_max(), findings);
+  check_contention(subject, findings);
+  check_branches(subject, factory.invokes_per_pull_max(), findings);
   return findings;
 }
 

@@ -2,9 +2,9 @@
 #include "apps/lab/conformance/branches.h"
 
 #include <algorithm>
-#include <map>
 #include <set>
 
+#include "apps/lab/conformance/effect_text.h"
 #include "apps/lab/conformance/hand_caller.h"
 #include "apps/lab/conformance/machine_network.h"
 #include "apps/lab/object_client.h"
@@ -13,8 +13,6 @@
 namespace parley {
 namespace {
 
-constexpr std::uint32_t members_count = 3;
-constexpr PrincipalId shared{0};  ///< The member that all callers call.
 constexpr std::uint64_t seeds_count = 300;
 constexpr std::uint32_t steps_count = 120;
 constexpr std::uint32_t callers_count = 3;
@@ -30,14 +28,11 @@ constexpr const char* rule_limit =
     "a branch accepts exactly as many methods as the factory declares";
 constexpr const char* rule_malformed = "a call that cannot be decoded is answered with a refusal";
 
-/// Those that broke, each with its first occasion.
-using Rules = std::map<std::string, std::string>;
-
 /// What callers of one member were told about their methods, no two of them
 /// alike, and whether it was true.
 class Ledger {
  public:
-  explicit Ledger(Rules& broken) : broken_(broken) {}
+  Ledger(const MachineNetwork& network, Breaches& broken) : network_(network), broken_(broken) {}
 
   struct Attempt {
     Bytes method;
@@ -45,18 +40,24 @@ class Ledger {
     bool invoked = false;
   };
 
-  void pulled(Attempt& attempt, const Outcome& outcome, const std::string& where) {
+  void pulled(Attempt& attempt, const Outcome& outcome, PrincipalId member) {
     if (outcome.kind != OutcomeKind::Ok) return;
     attempt.on_empty = outcome.value.empty();
-    const bool is_new = outcome.branch != 0 && branches_.insert(outcome.branch).second;
-    check(rule_new, is_new, where + ": branch " + std::to_string(outcome.branch));
+    const bool is_new = outcome.branch != 0 && branches_.emplace(member, outcome.branch).second;
+    check(rule_new, is_new, [&] {
+      return "a pull at " + member_text(member) + " opened branch " +
+             std::to_string(outcome.branch) +
+             (outcome.branch == 0 ? ", which means none" : " again");
+    });
   }
 
-  void invoked(Attempt& attempt, const Outcome& outcome, const std::string& where) {
+  void invoked(Attempt& attempt, const Outcome& outcome) {
     if (outcome.kind != OutcomeKind::Ok) return;
     attempt.invoked = true;
-    check(rule_base, !attempt.on_empty || outcome.value == attempt.method,
-          where + ": " + text(attempt.method) + " on the empty cell gave " + text(outcome.value));
+    check(rule_base, !attempt.on_empty || outcome.value == attempt.method, [&] {
+      return "an invoke of " + quoted_bytes(attempt.method) + " on the empty cell returned " +
+             quoted_bytes(outcome.value);
+    });
   }
 
   /// The answer to the push; nullopt: it will never be answered.
@@ -72,47 +73,53 @@ class Ledger {
   /// What was refused before it could be pushed.
   void refused(const Attempt& attempt) { refused_.push_back(attempt.method); }
 
-  void judge(const MachineNetwork& network, const std::string& where) {
+  void judge() {
     std::set<Bytes> decided;
-    for (const auto& [position, method] : network.decided()) {
+    for (const auto& [position, method] : network_.decided()) {
       decided.insert(to_bytes(method.view()));
     }
     for (const Attempt& attempt : ok_) {
-      check(rule_own, attempt.invoked && decided.contains(attempt.method),
-            where + ": the push of " + text(attempt.method) + " was Ok, but no member decided it");
+      check(rule_own, attempt.invoked && decided.contains(attempt.method), [&] {
+        return "the push of " + quoted_bytes(attempt.method) + " was Ok, but " +
+               (attempt.invoked ? "no member decided it" : "its invoke was refused");
+      });
     }
     for (const Bytes& method : refused_) {
-      check(rule_refused, !decided.contains(method), where + ": " + text(method) + " was");
+      check(rule_refused, !decided.contains(method),
+            [&] { return quoted_bytes(method) + " was decided, although its caller was refused"; });
     }
   }
 
-  void check(const char* rule, bool kept, const std::string& detail) {
-    if (!kept) broken_.try_emplace(rule, detail);
+  void check(const char* rule, bool kept, const auto& seen) {
+    broken_.check(rule, kept, network_.steps(), seen);
+  }
+  void check_answer(const char* rule, bool kept, const std::string& call,
+                    const std::optional<Outcome>& outcome) {
+    check(rule, kept, [&] { return call + " was answered " + describe_outcome(outcome); });
   }
 
  private:
-  static std::string text(const Bytes& method) { return "'" + std::string{text_of(method)} + "'"; }
-
-  Rules& broken_;
-  std::set<Branch> branches_;
+  const MachineNetwork& network_;
+  Breaches& broken_;
+  std::set<std::pair<PrincipalId, Branch>> branches_;
   std::vector<Attempt> ok_;
   std::vector<Bytes> refused_;
 };
 
 /// Two callers whose calls come in the order given, each answered before the
 /// next comes; the member crashes and restarts before call number `crash_at`.
-void run_order(const MakeMember& make, const std::vector<std::size_t>& order, std::size_t crash_at,
-               Rules& broken) {
-  MachineNetwork network{make, members_count};
+void run_order(const BackendSubject& subject, const std::vector<std::size_t>& order,
+               std::size_t crash_at, Breaches& broken) {
+  std::string run = "two callers call in the order";
+  for (const std::size_t who : order) run += " " + std::to_string(who + 1);
+  MachineNetwork network = subject.network(run);
   network.deliver_all();
-  Ledger ledger{broken};
-  HandCaller callers[] = {HandCaller{network, shared}, HandCaller{network, shared}};
+  const PrincipalId shared = subject.await_leader(network);
+  Ledger ledger{network, broken};
+  HandCaller callers[] = {subject.caller(network, shared), subject.caller(network, shared)};
   Ledger::Attempt attempts[] = {{to_bytes("first")}, {to_bytes("second")}};
   int calls[] = {0, 0};
   bool earlier[] = {false, false};  ///< Whose branch was opened before the crash.
-  std::string where = "calls of caller";
-  for (const std::size_t who : order) where += " " + std::to_string(who + 1);
-  if (crash_at < order.size()) where += ", a crash before call " + std::to_string(crash_at + 1);
   for (std::size_t i = 0; i < order.size(); ++i) {
     if (i == crash_at) {
       network.crash(shared);
@@ -125,21 +132,22 @@ void run_order(const MakeMember& make, const std::vector<std::size_t>& order, st
     const auto answered = call == 0   ? callers[who].pull()
                           : call == 1 ? callers[who].invoke(attempts[who].method)
                                       : callers[who].push();
-    if (earlier[who]) ledger.check(rule_life, is_stale(answered), where);
+    if (earlier[who])
+      ledger.check_answer(rule_life, is_stale(answered), "a call on that branch", answered);
     const Outcome outcome = answered.value_or(Outcome{.kind = OutcomeKind::Unknown});
-    if (call == 0) ledger.pulled(attempts[who], outcome, where);
-    if (call == 1) ledger.invoked(attempts[who], outcome, where);
+    if (call == 0) ledger.pulled(attempts[who], outcome, callers[who].member());
+    if (call == 1) ledger.invoked(attempts[who], outcome);
     if (call == 2) ledger.pushed(attempts[who], outcome);
   }
   network.deliver_all();
-  ledger.judge(network, where);
+  ledger.judge();
 }
 
-void check_orders(const MakeMember& make, Rules& broken) {
+void check_orders(const BackendSubject& subject, Breaches& broken) {
   std::vector<std::size_t> order{0, 0, 0, 1, 1, 1};
   do {
     for (std::size_t crash_at = 0; crash_at <= order.size(); ++crash_at) {
-      run_order(make, order, crash_at, broken);
+      run_order(subject, order, crash_at, broken);
     }
   } while (std::next_permutation(order.begin(), order.end()));
 }
@@ -148,11 +156,11 @@ void check_orders(const MakeMember& make, Rules& broken) {
 /// a network that is late, and a member that may crash and forget whom it serves.
 class SharedMember {
  public:
-  SharedMember(const MakeMember& make, std::uint64_t seed, Rules& broken)
-      : network_(make, members_count),
+  SharedMember(const BackendSubject& subject, std::uint64_t seed, Breaches& broken)
+      : network_(subject.network("seed " + std::to_string(seed))),
+        shared_(subject.await_leader(network_)),
         random_(seed),
-        ledger_(broken),
-        where_("seed " + std::to_string(seed)) {
+        ledger_(network_, broken) {
     callers_.resize(callers_count);
     for (Caller& caller : callers_) begin_attempt(caller);
   }
@@ -164,7 +172,7 @@ class SharedMember {
     }
     network_.deliver_all();
     take_replies();
-    ledger_.judge(network_, where_);
+    ledger_.judge();
   }
 
  private:
@@ -187,7 +195,7 @@ class SharedMember {
       return network_.deliver(random_.below(network_.in_flight()), duplicates);
     }
     if (dice < 95) return next_call(callers_[random_.below(callers_.size())]);
-    if (dice < 98) return static_cast<void>(network_.fire_timer(shared));
+    if (dice < 98) return static_cast<void>(network_.fire_timer(shared_));
     crash_and_restart();
   }
 
@@ -196,13 +204,13 @@ class SharedMember {
     if (!due) return;
     caller.request = network_.new_request();
     caller.port = due->port;
-    network_.submit(shared, caller.request, due->port, due->value);
+    network_.submit(shared_, caller.request, due->port, due->value);
   }
 
   /// A caller that waits for nothing goes on with the branch of the earlier life.
   void crash_and_restart() {
-    network_.crash(shared);
-    network_.restart(shared);
+    network_.crash(shared_);
+    network_.restart(shared_);
     for (Caller& caller : callers_) {
       if (!caller.client->waiting()) continue;
       caller.client->on_lost();
@@ -215,8 +223,8 @@ class SharedMember {
       const auto reply = network_.replies().find(caller.request);
       if (!caller.client->waiting() || reply == network_.replies().end()) continue;
       const auto outcome = decode_outcome(reply->second);
-      if (outcome && caller.port == port_pull) ledger_.pulled(caller.attempt, *outcome, where_);
-      if (outcome && caller.port == port_invoke) ledger_.invoked(caller.attempt, *outcome, where_);
+      if (outcome && caller.port == port_pull) ledger_.pulled(caller.attempt, *outcome, shared_);
+      if (outcome && caller.port == port_invoke) ledger_.invoked(caller.attempt, *outcome);
       if (caller.port == port_push) ledger_.pushed(caller.attempt, outcome);
       caller.client->on_reply(reply->second);
       if (caller.client->done()) end_attempt(caller);
@@ -230,64 +238,69 @@ class SharedMember {
   }
 
   MachineNetwork network_;
+  PrincipalId shared_;  ///< The member that all callers call.
   Prng random_;
   Ledger ledger_;
-  std::string where_;
   std::vector<Caller> callers_;
   std::uint64_t attempts_count_ = 0;
 };
 
-void check_unopened(const MakeMember& make, Rules& broken) {
-  MachineNetwork network{make, members_count};
+void check_unopened(const BackendSubject& subject, Breaches& broken) {
+  MachineNetwork network = subject.network();
   network.deliver_all();
-  Ledger ledger{broken};
-  HandCaller caller{network, shared};
-  const auto is_refused = [&](Branch branch, const char* when) {
+  Ledger ledger{network, broken};
+  HandCaller caller = subject.caller(network, PrincipalId{0});
+  const auto is_refused = [&](Branch branch) {
+    const std::string name = "branch " + std::to_string(branch);
     const auto invoked = caller.call(port_invoke, encode_call(InvokeCall{branch, to_bytes("x")}));
+    ledger.check_answer(rule_unopened, is_stale(invoked), "an invoke on " + name, invoked);
     const auto pushed = caller.call(port_push, encode_call(PushCall{branch}));
-    ledger.check(rule_unopened, is_stale(invoked) && is_stale(pushed),
-                 "branch " + std::to_string(branch) + ", " + when);
+    ledger.check_answer(rule_unopened, is_stale(pushed), "a push of " + name, pushed);
   };
-  is_refused(0, "before any pull");
-  is_refused(1, "before any pull");
+  is_refused(0);
+  is_refused(1);
   caller.pull();
   const Branch open = caller.branch();
-  for (const Branch other : {Branch{0}, open - 1, open + 1, ~open}) is_refused(other, "pulled");
+  for (const Branch other : {Branch{0}, open - 1, open + 1, ~open}) is_refused(other);
   caller.invoke("x");
-  for (const Branch other : {Branch{0}, open - 1, open + 1, ~open}) is_refused(other, "invoked");
-  ledger.check(rule_unopened, is_ok(caller.push()),
-               "the open branch could not be pushed afterwards");
-  is_refused(open + 1, "pushed");
+  for (const Branch other : {Branch{0}, open - 1, open + 1, ~open}) is_refused(other);
+  const auto pushed = caller.push();
+  ledger.check_answer(rule_unopened, is_ok(pushed), "afterwards, the push of the open branch",
+                      pushed);
+  is_refused(open + 1);
 }
 
-void check_limit(const MakeMember& make, std::uint32_t invokes_max, Rules& broken) {
-  MachineNetwork network{make, members_count};
+void check_limit(const BackendSubject& subject, std::uint32_t invokes_max, Breaches& broken) {
+  MachineNetwork network = subject.network();
   network.deliver_all();
-  Ledger ledger{broken};
-  HandCaller caller{network, shared};
+  Ledger ledger{network, broken};
+  HandCaller caller = subject.caller(network, PrincipalId{0});
   caller.pull();
   const std::uint32_t tried =
       invokes_max == 0 ? invokes_tried_max : std::min(invokes_max, invokes_tried_max);
   for (std::uint32_t i = 1; i <= tried; ++i) {
-    ledger.check(
-        rule_limit, is_ok(caller.invoke("value-" + std::to_string(i))),
-        "method " + std::to_string(i) + " of " + std::to_string(invokes_max) + " was refused");
+    const auto invoked = caller.invoke("value-" + std::to_string(i));
+    ledger.check_answer(rule_limit, is_ok(invoked),
+                        "with invokes_per_pull_max " + std::to_string(invokes_max) + ", invoke " +
+                            std::to_string(i),
+                        invoked);
   }
   if (tried == invokes_max) {
-    ledger.check(rule_limit, is_stale(caller.invoke("one-more")),
-                 "a method beyond the limit was not Stale");
+    const auto invoked = caller.invoke("one-more");
+    ledger.check_answer(rule_limit, is_stale(invoked), "an invoke beyond the limit", invoked);
   }
-  ledger.check(rule_limit, is_ok(caller.push()), "the branch could not be pushed");
+  const auto pushed = caller.push();
+  ledger.check_answer(rule_limit, is_ok(pushed), "the push of the full branch", pushed);
   for (const auto& [position, method] : network.decided()) {
     ledger.check(rule_limit, !equal(method, view_of("one-more")), "the refused method was decided");
   }
 }
 
-void check_malformed(const MakeMember& make, Rules& broken) {
-  MachineNetwork network{make, members_count};
+void check_malformed(const BackendSubject& subject, Breaches& broken) {
+  MachineNetwork network = subject.network();
   network.deliver_all();
-  Ledger ledger{broken};
-  HandCaller caller{network, shared};
+  Ledger ledger{network, broken};
+  HandCaller caller = subject.caller(network, PrincipalId{0});
   caller.pull();
   caller.invoke("x");
   Bytes pull = encode_call(PullCall{});
@@ -299,31 +312,30 @@ void check_malformed(const MakeMember& make, Rules& broken) {
     longer.push_back(0);
     for (const Bytes& bad : {Bytes{}, longer, Bytes(11, 0xFF)}) {
       const auto outcome = caller.call(port, bad);
-      ledger.check(
-          rule_malformed, outcome && outcome->kind != OutcomeKind::Ok,
-          "port " + std::to_string(port.value) + ", " + std::to_string(bad.size()) + " bytes");
+      ledger.check_answer(rule_malformed, outcome && outcome->kind != OutcomeKind::Ok,
+                          quoted_bytes(bad) + " on port " + std::to_string(port.value), outcome);
     }
   }
 }
 
 }  // namespace
 
-void check_branches(const MakeMember& make, std::uint32_t invokes_max, Findings& findings) {
-  Rules broken;
+void check_branches(const BackendSubject& subject, std::uint32_t invokes_max, Findings& findings) {
+  Breaches broken;
   begin_rule(findings, rule_own);
-  check_orders(make, broken);
-  for (std::uint64_t seed = 1; seed <= seeds_count; ++seed) SharedMember{make, seed, broken}.run();
+  check_orders(subject, broken);
+  for (std::uint64_t seed = 1; seed <= seeds_count; ++seed)
+    SharedMember{subject, seed, broken}.run();
   begin_rule(findings, rule_unopened);
-  check_unopened(make, broken);
+  check_unopened(subject, broken);
   begin_rule(findings, rule_limit);
-  check_limit(make, invokes_max, broken);
+  check_limit(subject, invokes_max, broken);
   begin_rule(findings, rule_malformed);
-  check_malformed(make, broken);
-  for (const char* rule : {rule_own, rule_base, rule_refused, rule_new, rule_life, rule_unopened,
-                           rule_limit, rule_malformed}) {
-    const auto breach = broken.find(rule);
-    expect(findings, rule, breach == broken.end(), breach == broken.end() ? "" : breach->second);
-  }
+  check_malformed(subject, broken);
+  expect_no_breaches(findings,
+                     {rule_own, rule_base, rule_refused, rule_new, rule_life, rule_unopened,
+                      rule_limit, rule_malformed},
+                     broken);
 }
 
 }  // namespace parley

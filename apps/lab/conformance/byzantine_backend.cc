@@ -6,6 +6,7 @@
 #include "apps/lab/conformance/cell.h"
 #include "apps/lab/conformance/conformance.h"
 #include "apps/lab/conformance/default_config.h"
+#include "apps/lab/conformance/effect_text.h"
 #include "apps/lab/conformance/hand_caller.h"
 #include "apps/lab/conformance/stand_in_hash.h"
 
@@ -53,8 +54,9 @@ void expect_result(MachineNetwork& network, const char* rule, std::string_view m
                    Findings& findings) {
   begin_rule(findings, rule);
   const std::string result = call_through_client(network, method);
-  expect(findings, rule, result == "first" && network.disagreement().empty(),
-         "the result was '" + result + "' " + network.disagreement());
+  expect(findings, rule, result == "first" && !network.breach_of_agreement(),
+         network.breach_of_agreement().value_or(
+             network.breach("the client got '" + result + "' instead of 'first'")));
 }
 
 }  // namespace
@@ -79,9 +81,9 @@ Findings check_byzantine_backend(const Plugin& plugin, const SuiteObserver* obse
   expect_result(network, "a client's push returns the method's result", "first", findings);
   const auto at_replica =
       HandCaller{network, PrincipalId{0}}.call(port_pull, encode_call(PullCall{}));
-  expect(findings, "a replica refuses a pull", at_replica && !is_ok(at_replica));
-  for (std::uint32_t i = 0; i < network.size(); ++i) network.crash(PrincipalId{i});
-  for (std::uint32_t i = 0; i < network.size(); ++i) network.restart(PrincipalId{i});
+  expect(findings, "a replica refuses a pull", at_replica && !is_ok(at_replica),
+         network.breach("the pull was answered " + describe_outcome(at_replica)));
+  network.restart_all();
   expect_result(network, "committed values survive a crash of all nodes", "second", findings);
   network.crash(PrincipalId{0});
   expect_result(network, "calls succeed without the first of four replicas", "third", findings);

@@ -7,7 +7,6 @@
 #include "apps/lab/conformance/conformance.h"
 #include "apps/lab/conformance/default_config.h"
 #include "core/base/codec.h"
-#include "core/base/digest.h"
 #include "core/base/prng.h"
 
 namespace parley {
@@ -41,72 +40,74 @@ class Inputs final : public ProgramInputs {
 };
 
 /// One random call, the same for the same generator.
-Bytes one_call(Component& component, Prng& random) {
+Bytes one_call(Component& component, Prng& random, const char* who, StepLog& steps) {
   const std::string name = some_name(random);
-  return component.call(name, some_bytes(random));
+  const Bytes arguments = some_bytes(random);
+  steps.add(std::string{who} + " gets the call '" + name + "' with " + quoted_bytes(arguments));
+  return component.call(name, arguments);
 }
 
 /// The same or an upcall, and what came of it.
-Bytes one_event(Component& component, Prng& random) {
-  if (!random.chance(300'000)) return one_call(component, random);
+Bytes one_event(Component& component, Prng& random, const char* who, StepLog& steps) {
+  if (!random.chance(300'000)) return one_call(component, random, who, steps);
   const std::string name = some_name(random);
   const Bytes arguments = some_bytes(random);
+  steps.add(std::string{who} + " gets the upcall '" + name + "' with " + quoted_bytes(arguments));
   Inputs inputs;
   component.upcall(name, arguments, inputs);
   return inputs.given;
 }
 
-void check_totality(const ComponentFactory& factory, const Config& config, Findings& findings) {
-  constexpr const char* rule = "an unknown function returns empty bytes";
-  begin_rule(findings, rule);
+std::optional<Breach> answers_unknown_function(const ComponentFactory& factory,
+                                               const Config& config) {
+  const std::string name = "parley conformance: no such function";
   const auto component = factory.create(PrincipalId{0}, config);
+  StepLog steps{"a component is created with the default settings"};
   Prng random{1};
   for (std::uint32_t i = 0; i < calls_count; ++i) {
-    const Bytes answer =
-        component->call("parley conformance: no such function", some_bytes(random));
-    if (!answer.empty()) return (void)expect(findings, rule, false, "answered " + to_hex(answer));
+    const Bytes arguments = some_bytes(random);
+    steps.add("it gets the call '" + name + "' with " + quoted_bytes(arguments));
+    const Bytes answer = component->call(name, arguments);
+    if (!answer.empty()) return Breach{"it returned " + quoted_bytes(answer), steps.text()};
   }
-  expect(findings, rule, true);
+  return std::nullopt;
 }
 
-void check_determinism(const ComponentFactory& factory, const Config& config, Findings& findings) {
-  constexpr const char* rule =
-      "the same calls return the same results, regardless of other instances";
-  begin_rule(findings, rule);
+std::optional<Breach> differs_from_twin(const ComponentFactory& factory, const Config& config) {
   const auto first = factory.create(PrincipalId{0}, config);
   const auto second = factory.create(PrincipalId{0}, config);
   const auto other = factory.create(PrincipalId{1}, config);
+  StepLog steps{"components A and B are created for one principal, and C for another"};
   Prng of_first{7};
   Prng of_second{7};
   Prng of_other{8};
   for (std::uint32_t i = 0; i < calls_count; ++i) {
-    const Bytes expected = one_event(*first, of_first);
-    one_event(*other, of_other);
-    const Bytes found = one_event(*second, of_second);
-    if (expected == found) continue;
-    expect(findings, rule, false,
-           "call " + std::to_string(i) + ": " + to_hex(expected) + " and " + to_hex(found));
-    return;
+    const Bytes expected = one_event(*first, of_first, "A", steps);
+    one_event(*other, of_other, "C", steps);
+    const Bytes found = one_event(*second, of_second, "B", steps);
+    if (expected != found)
+      return Breach{"A and B returned " + describe_mismatch(expected, found), steps.text()};
   }
-  expect(findings, rule, true);
+  return std::nullopt;
 }
 
-void check_snapshots(const ComponentFactory& factory, const Config& config, Findings& findings) {
-  constexpr const char* rule = "a component resumes from its snapshot";
-  begin_rule(findings, rule);
+std::optional<Breach> differs_after_restore(const ComponentFactory& factory, const Config& config) {
   const auto first = factory.create(PrincipalId{0}, config);
+  StepLog steps{"component A is created with the default settings"};
   Prng random{9};
-  for (std::uint32_t i = 0; i < calls_count; ++i) one_call(*first, random);
+  for (std::uint32_t i = 0; i < calls_count; ++i) one_call(*first, random, "A", steps);
   const Bytes snapshot = first->snapshot();
   const auto second = factory.create(PrincipalId{0}, config);
-  if (!expect(findings, rule, second->restore(snapshot), "it refused the snapshot")) return;
+  steps.add("a new component B restores the snapshot of A, " + quoted_bytes(snapshot));
+  if (!second->restore(snapshot)) return Breach{"B refused the snapshot", steps.text()};
   Prng of_second = random;
   for (std::uint32_t i = 0; i < calls_count; ++i) {
-    const Bytes expected = one_call(*first, random);
-    const Bytes found = one_call(*second, of_second);
-    if (expected == found) continue;
-    return (void)expect(findings, rule, false, to_hex(expected) + " and " + to_hex(found));
+    const Bytes expected = one_call(*first, random, "A", steps);
+    const Bytes found = one_call(*second, of_second, "B", steps);
+    if (expected != found)
+      return Breach{"A and B returned " + describe_mismatch(expected, found), steps.text()};
   }
+  return std::nullopt;
 }
 
 }  // namespace
@@ -117,13 +118,18 @@ Findings check_component(const Plugin& plugin, const SuiteObserver* observer) {
   Findings findings{observer};
   begin_rule(findings, rule_creates);
   for (std::uint32_t self = 0; self < 3; ++self) {
-    if (!expect(findings, rule_creates, factory.create(PrincipalId{self}, config) != nullptr)) {
+    if (!expect_created(findings, rule_creates,
+                        factory.create(PrincipalId{self}, config) != nullptr)) {
       return findings;
     }
   }
-  check_totality(factory, config, findings);
-  check_determinism(factory, config, findings);
-  check_snapshots(factory, config, findings);
+  const auto check = [&](const char* rule, const auto& find_breach) {
+    begin_rule(findings, rule);
+    expect_no_breach(findings, rule, find_breach(factory, config));
+  };
+  check("an unknown function returns empty bytes", answers_unknown_function);
+  check("the same calls return the same results, regardless of other instances", differs_from_twin);
+  check("a component resumes from its snapshot", differs_after_restore);
   return findings;
 }
 

@@ -23,28 +23,37 @@ bool is_of_refinement(std::string_view note) {
 /// Rules for every kind: what the descriptor says must be usable by a deployment.
 void check_descriptor(const parley_plugin& plugin, bool is_program, Findings& findings) {
   const std::string name = plugin.name;
-  expect(findings, "name is a snake_case word", is_snake_case(name), name);
+  const auto found = [](const std::string& what) {
+    return Breach{what, "the plugin's descriptor is read"};
+  };
+  expect(findings, "name is a snake_case word", is_snake_case(name),
+         found("the name is '" + name + "'"));
   std::set<std::string> fields;
   for (std::uint32_t i = 0; i < plugin.fields_count; ++i) {
     const parley_field& field = plugin.fields[i];
+    const std::string which = "the field '" + std::string{field.name} + "' ";
     // Those of a program are its constants, whose names are the program's.
     const bool named = is_program || is_snake_case(field.name);
     expect(findings, "field names are snake_case and distinct",
-           named && fields.insert(field.name).second, field.name);
+           named && fields.insert(field.name).second,
+           found(which + (named ? "is declared twice" : "is not in snake_case")));
+    const bool has_default = field.default_value != nullptr;
     expect(findings, "a field is required or has a default of its type and range",
-           field.required != 0 || (field.default_value != nullptr &&
-                                   field_value(field, field.default_value).has_value()),
-           field.name);
-    expect(findings, "every field has help text", *field.help != '\0', field.name);
+           field.required != 0 || (has_default && field_value(field, field.default_value)),
+           found(which + (has_default ? "has the default '" + std::string{field.default_value} + "'"
+                                      : "has no default")));
+    expect(findings, "every field has help text", *field.help != '\0', found(which + "has none"));
   }
   std::set<std::string> notes;
   for (std::uint32_t i = 0; i < plugin.notes_count; ++i) {
     const std::string note = plugin.notes[i]->name;
     const bool shared = plugin.kind == PARLEY_KIND_BACKEND && is_of_refinement(note);
-    expect(findings, "note names start with the plugin's name and are distinct",
-           (shared || note.starts_with(name + "_")) && is_snake_case(note) &&
-               notes.insert(note).second,
-           note);
+    const bool named = (shared || note.starts_with(name + "_")) && is_snake_case(note);
+    expect(
+        findings, "note names start with the plugin's name and are distinct",
+        named && notes.insert(note).second,
+        found("the note '" + note + "' is " +
+              (named ? "declared twice" : "not a snake_case word that starts with " + name + '_')));
   }
 }
 
@@ -68,7 +77,9 @@ Findings check_kind(const Plugin& plugin, const SuiteObserver* observer) {
       return check_component(plugin, observer);
   }
   Findings findings{observer};
-  expect(findings, "the kind is known", false, std::to_string(plugin.descriptor->kind));
+  expect(findings, "the kind is known", false,
+         {"the kind is " + std::to_string(plugin.descriptor->kind),
+          "the plugin's descriptor is read"});
   return findings;
 }
 

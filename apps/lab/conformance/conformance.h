@@ -12,15 +12,33 @@
 #include <string_view>
 #include <vector>
 
+#include "apps/lab/conformance/breach.h"
 #include "core/kernel/catalogue.h"
 
 namespace parley {
 
 /// Whether the plugin kept one rule.
-struct Finding {
+class Finding {
+ public:
+  /// `remark` may say why the rule does not apply.
+  static Finding kept(std::string rule, std::string remark = {}) {
+    return {std::move(rule), true, std::move(remark), {}};
+  }
+  static Finding broken(std::string rule, const Breach& breach) {
+    return {std::move(rule), false, breach.seen(), breach.steps()};
+  }
+
   std::string rule;  ///< A sentence that holds for every plugin of the kind.
   bool passed;
-  std::string detail;  ///< Why it failed or was not applicable; may be empty.
+  std::string detail;  ///< What was seen, or the remark.
+  std::string steps;   ///< Empty if it passed.
+
+ private:
+  Finding(std::string sentence, bool is_kept, std::string seen, std::string lines)
+      : rule(std::move(sentence)),
+        passed(is_kept),
+        detail(std::move(seen)),
+        steps(std::move(lines)) {}
 };
 
 /// Follows a suite while it runs, so that a crash of the plugin can be attributed to a rule.
@@ -40,11 +58,35 @@ inline void begin_rule(const Findings& findings, std::string_view rule) {
   if (findings.observer != nullptr) findings.observer->on_rule(rule);
 }
 
-/// Effect: records whether `rule` held; `detail` says what was seen.
-inline bool expect(Findings& findings, std::string rule, bool passed, std::string detail = {}) {
-  findings.push_back({std::move(rule), passed, std::move(detail)});
+/// Returns whether the finding passed.
+inline bool add_finding(Findings& findings, Finding finding) {
+  findings.push_back(std::move(finding));
   if (findings.observer != nullptr) findings.observer->on_finding(findings.back());
-  return passed;
+  return findings.back().passed;
+}
+
+/// Records whether `rule` held, and returns that. `otherwise` is the reason if it did not.
+inline bool expect(Findings& findings, std::string rule, bool passed, const Breach& otherwise) {
+  return add_finding(findings, passed ? Finding::kept(std::move(rule))
+                                      : Finding::broken(std::move(rule), otherwise));
+}
+
+inline bool expect_no_breach(Findings& findings, std::string rule,
+                             const std::optional<Breach>& breach) {
+  return add_finding(findings, breach ? Finding::broken(std::move(rule), *breach)
+                                      : Finding::kept(std::move(rule)));
+}
+
+/// Records one finding for each of the rules.
+inline void expect_no_breaches(Findings& findings, std::initializer_list<const char*> rules,
+                               const Breaches& breaches) {
+  for (const char* rule : rules) expect_no_breach(findings, rule, breaches.of(rule));
+}
+
+/// For the first rule of most suites.
+inline bool expect_created(Findings& findings, const char* rule, bool is_created) {
+  return expect(findings, rule, is_created,
+                {"the factory returned null", "create is called with the default settings"});
 }
 
 /// Runs the suite of the plugin's kind. Always finds something.

@@ -2,10 +2,10 @@
 #include "apps/lab/conformance/contention.h"
 
 #include <algorithm>
-#include <map>
 #include <set>
 
 #include "apps/lab/conformance/cell.h"
+#include "apps/lab/conformance/effect_text.h"
 #include "apps/lab/conformance/hand_caller.h"
 #include "apps/lab/conformance/machine_network.h"
 #include "apps/lab/object_client.h"
@@ -14,12 +14,13 @@
 namespace parley {
 namespace {
 
-constexpr std::uint32_t members_count = 3;
+constexpr std::uint32_t members_count = BackendSubject::members_count;
 constexpr std::uint32_t attempts_max = 1'000'000;
 constexpr std::uint64_t seeds_count = 120;
 constexpr std::uint32_t steps_count = 60;
 constexpr std::uint32_t crash_steps_count = 32;
 constexpr std::uint32_t calls_of_a_long_life = 300;
+constexpr Duration election_wait = 10s;
 
 constexpr const char* rule_agreement =
     "proposers agree whichever member crashes, after whichever step";
@@ -30,8 +31,6 @@ constexpr const char* rule_refused = "a call that ended with a definite refusal 
 constexpr const char* rule_position = "no two invocations share a position";
 constexpr const char* rule_long = "committed values survive repeated crashes of all members";
 
-using Rules = std::map<std::string, std::string>;
-
 /// Which members crash in a run, and after which step.
 struct Crash {
   std::uint32_t after_step;
@@ -41,12 +40,14 @@ struct Crash {
 /// One run: callers at every member, messages in any order, one crash.
 class Contention {
  public:
-  Contention(const MakeMember& make, std::uint64_t seed, Rules& broken)
-      : network_(make, members_count),
+  Contention(const BackendSubject& subject, std::uint64_t seed, Breaches& broken)
+      : network_(subject.network("seed " + std::to_string(seed))),
         random_(seed),
         slow_{static_cast<std::uint32_t>(seed % (members_count + 1))},
-        seed_(seed),
+        // Elections take many steps, and the runs without them test their beginning.
+        takes_time_(subject.needs_time() && seed % 5 == 0),
         broken_(broken) {
+    if (takes_time_) subject.await_leader(network_);
     for (std::uint32_t i = 0; i < members_count; ++i) {
       // In every other run the last caller reads.
       const bool reads = i + 1 == members_count && (seed / 4) % 2 == 0;
@@ -64,7 +65,7 @@ class Contention {
     network_.deliver_all();
     take_replies();
     for (std::uint32_t i = 0; i < members_count; ++i) call_alone(PrincipalId{i});
-    check(rule_agreement, network_.disagreement().empty(), network_.disagreement());
+    broken_.add(rule_agreement, network_.breach_of_agreement());
     check_results();
   }
 
@@ -77,8 +78,8 @@ class Contention {
     bool others_pushed = false;  ///< When the outstanding push began, another had ended.
   };
 
-  void check(const char* rule, bool kept, const std::string& detail) {
-    if (!kept) broken_.try_emplace(rule, "seed " + std::to_string(seed_) + ": " + detail);
+  void check(const char* rule, bool kept, const auto& seen) {
+    broken_.check(rule, kept, network_.steps(), seen);
   }
 
   void one_step() {
@@ -138,23 +139,29 @@ class Contention {
     const bool ok = outcome.kind == OutcomeKind::Ok;
     if (caller.port == port_invoke && ok && outcome.position != Position{}) {
       const bool is_new = positions_.insert(outcome.position).second;
-      check(rule_position, is_new, "time " + std::to_string(outcome.position.time));
+      check(rule_position, is_new,
+            [&] { return "a second invoke was answered " + describe_outcome(outcome); });
     }
     if (caller.port != port_push) return;
     if (!ok) return;
-    check(rule_order, !caller.others_pushed || outcome.value == results_.front(),
-          "an older state was returned");
+    check(rule_order, !caller.others_pushed || outcome.value == results_.front(), [&] {
+      return "a push returned " + quoted_bytes(outcome.value) + " after another had returned " +
+             quoted_bytes(results_.front());
+    });
     if (!outcome.value.empty()) results_.push_back(outcome.value);
   }
 
   /// Nobody else calls, everything arrives: what the member finds and leaves.
   void call_alone(PrincipalId member) {
     const bool committed = !results_.empty();
-    HandCaller caller{network_, member};
+    HandCaller caller = HandCaller{network_, member}.patient(takes_time_);
     const auto pulled = caller.pull();
     if (!is_ok(pulled)) return;
     if (committed) {
-      check(rule_kept, pulled->value == results_.front(), "a pull returned a different state");
+      check(rule_kept, pulled->value == results_.front(), [&] {
+        return "a pull returned " + quoted_bytes(pulled->value) + " after a push had returned " +
+               quoted_bytes(results_.front());
+      });
     }
     if (!is_ok(caller.invoke("late"))) return;
     const auto pushed = caller.push();
@@ -168,23 +175,28 @@ class Contention {
     Bytes value;
     cell.snapshot(value);
     for (const Bytes& result : results_) {
-      check(rule_result, result == value, "a push returned a different value");
+      check(rule_result, result == value, [&] {
+        return "a push returned " + quoted_bytes(result) + ", but the decided value is " +
+               quoted_bytes(value);
+      });
     }
     for (const Caller& caller : callers_) {
       const bool mine_decided = std::any_of(
           network_.decided().begin(), network_.decided().end(),
           [&](const auto& decided) { return equal(decided.second, caller.client.method()); });
       const bool reads = caller.client.method().empty();
-      check(rule_refused, reads || !mine_decided || caller.client.perhaps_pushed(),
-            "the method of a caller that was refused");
+      check(rule_refused, reads || !mine_decided || caller.client.perhaps_pushed(), [&] {
+        return quoted_bytes(caller.client.method()) +
+               " was decided, although its caller was refused";
+      });
     }
   }
 
   MachineNetwork network_;
   Prng random_;
   PrincipalId slow_;  ///< Hears late of what the others do. In some runs nobody is.
-  std::uint64_t seed_;
-  Rules& broken_;
+  bool takes_time_;
+  Breaches& broken_;
   std::vector<Caller> callers_;
   std::vector<Bytes> results_;  ///< Of pushes that were answered Ok with a value.
   std::set<Position> positions_;
@@ -192,68 +204,74 @@ class Contention {
 
 /// A committed value and calls enough that logs are compacted, all members
 /// crashing after each call. Nothing but the log remembers it then.
-void check_long_life(const MakeMember& make, Rules& broken) {
-  MachineNetwork network{make, members_count};
-  if (!is_ok(HandCaller{network, PrincipalId{0}}.run("kept"))) return;
+void check_long_life(const BackendSubject& subject, Breaches& broken) {
+  MachineNetwork network = subject.network();
+  if (!is_ok(subject.caller(network, PrincipalId{0}).run("kept"))) return;
   for (std::uint32_t i = 0; i < calls_of_a_long_life; ++i) {
-    const auto pulled = HandCaller{network, PrincipalId{i % members_count}}.pull();
+    const auto pulled = subject.caller(network, PrincipalId{i % members_count}).pull();
     const bool kept =
         pulled && (pulled->kind != OutcomeKind::Ok || pulled->value == to_bytes("kept"));
-    if (!kept) broken.try_emplace(rule_long, "lost after " + std::to_string(i) + " calls");
-    for (std::uint32_t member = 0; member < members_count; ++member) {
-      network.crash(PrincipalId{member});
-    }
-    for (std::uint32_t member = 0; member < members_count; ++member) {
-      network.restart(PrincipalId{member});
-    }
+    broken.check(rule_long, kept, network.steps(), [&] {
+      return "after " + std::to_string(i) + " crashes of all members, a pull of the state 'kept' " +
+             "was answered " + describe_outcome(pulled);
+    });
+    network.restart_all();
   }
 }
 
 /// A read that was pulled before a write was committed behind its back, and is
 /// pushed after: whoever answers it without asking answers the past.
-void check_read_behind_a_write(const MakeMember& make, Rules& broken) {
-  MachineNetwork network{make, members_count};
-  const PrincipalId at_reader{2};
-  HandCaller reader{network, at_reader};
-  HandCaller writer{network, PrincipalId{0}, [&](MachineNetwork& all) {
-                      while (all.in_flight() > 0) {
-                        all.message(0).to == at_reader ? all.lose(0) : all.deliver(0);
-                      }
-                    }};
+void check_read_behind_a_write(const BackendSubject& subject, Breaches& broken) {
+  MachineNetwork network = subject.network();
+  const PrincipalId at_reader =
+      subject.needs_time() ? subject.await_leader(network) : PrincipalId{2};
+  // The others elect a leader by timers only when they no longer hear the reader's member.
+  const auto without_reader = [&](MachineNetwork& all) {
+    while (all.in_flight() > 0) {
+      const MachineNetwork::Message& next = all.message(0);
+      const bool is_lost = next.to == at_reader || (subject.needs_time() && next.from == at_reader);
+      is_lost ? all.lose(0) : all.deliver(0);
+    }
+  };
+  HandCaller reader = subject.caller(network, at_reader);
+  HandCaller writer =
+      subject.caller(network, PrincipalId{(at_reader.value + 1) % members_count}, without_reader);
   reader.pull();
   reader.invoke("");
+  if (subject.needs_time()) network.wait_until([] { return false; }, election_wait, without_reader);
   // The first pull may be too low, where others have promised more.
   std::optional<Outcome> pushed;
   for (int attempt = 0; attempt < 3 && !is_ok(pushed); ++attempt) pushed = writer.run("new");
   const auto read = reader.push();
   const bool stale = is_ok(pushed) && is_ok(read) && read->value != to_bytes("new");
-  if (stale) broken.try_emplace(rule_order, "a read that was pulled before a write");
+  broken.check(rule_order, !stale, network.steps(), [&] {
+    return "a read that was pushed after the write of 'new' returned " + quoted_bytes(read->value);
+  });
 }
 
 }  // namespace
 
-void check_contention(const MakeMember& make, Findings& findings) {
-  Rules broken;
+void check_contention(const BackendSubject& subject, Findings& findings) {
+  Breaches broken;
   begin_rule(findings, rule_agreement);
   PrincipalSet all;
   for (std::uint32_t i = 0; i < members_count; ++i) all.insert(PrincipalId{i});
   for (std::uint64_t seed = 1; seed <= seeds_count; ++seed) {
     for (std::uint32_t step = 0; step < crash_steps_count; ++step) {
       for (std::uint32_t i = 0; i < members_count; ++i) {
-        Contention{make, seed, broken}.run({step, PrincipalSet{PrincipalId{i}}});
+        Contention{subject, seed, broken}.run({step, PrincipalSet{PrincipalId{i}}});
       }
-      Contention{make, seed, broken}.run({step, all});
+      Contention{subject, seed, broken}.run({step, all});
     }
   }
   begin_rule(findings, rule_long);
-  check_long_life(make, broken);
+  check_long_life(subject, broken);
   begin_rule(findings, rule_order);
-  check_read_behind_a_write(make, broken);
-  for (const char* rule : {rule_agreement, rule_kept, rule_result, rule_order, rule_refused,
-                           rule_position, rule_long}) {
-    const auto breach = broken.find(rule);
-    expect(findings, rule, breach == broken.end(), breach == broken.end() ? "" : breach->second);
-  }
+  check_read_behind_a_write(subject, broken);
+  expect_no_breaches(
+      findings,
+      {rule_agreement, rule_kept, rule_result, rule_order, rule_refused, rule_position, rule_long},
+      broken);
 }
 
 }  // namespace parley

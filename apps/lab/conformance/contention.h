@@ -5,12 +5,12 @@
 // matters only while nothing is decided, and only to somebody else.
 #pragma once
 
+#include "apps/lab/conformance/backend_subject.h"
 #include "apps/lab/conformance/conformance.h"
-#include "apps/lab/conformance/machine_network.h"
 
 namespace parley {
 
 /// Effect: adds one finding per rule. `make` makes machines that serve a Cell.
-void check_contention(const MakeMember& make, Findings& findings);
+void check_contention(const BackendSubject& subject, Findings& findings);
 
 }  // namespace parley

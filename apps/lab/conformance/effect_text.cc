@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lab/conformance/effect_text.h"
 
+#include <array>
+
+#include "apps/lab/conformance/breach.h"
 #include "core/base/digest.h"
 #include "core/base/overloaded.h"
 #include "core/pool/notes.h"
@@ -63,6 +66,15 @@ std::string describe_publish(const Publish& publish) {
          (publish.until_progress ? " until_progress" : "") + (publish.durable ? " durable" : "");
 }
 
+std::string describe_call(const Submit& call) {
+  if (call.port == port_pull && decode_pull(call.value)) return "a pull";
+  if (const auto invoke = decode_invoke(call.value); call.port == port_invoke && invoke)
+    return "an invoke of " + quoted_bytes(invoke->method) + " on branch" + text(invoke->branch);
+  if (const auto push = decode_push(call.value); call.port == port_push && push)
+    return "a push of branch" + text(push->branch);
+  return quoted_bytes(call.value) + " on port" + text(call.port.value);
+}
+
 }  // namespace
 
 std::string describe(const Effect& effect) {
@@ -108,6 +120,44 @@ std::string describe(const Effects& effects) {
     lines += describe(effect) + "\n";
   }
   return lines;
+}
+
+std::string member_text(PrincipalId member) {
+  return "member" + text(member.value);
+}
+
+std::string describe_input(PrincipalId member, const Input& input) {
+  const auto words = overloaded{
+      [](const Start& start) {
+        const Recovered& log = start.recovered;
+        return "starts with" + text(log.records.size()) + " records" +
+               (log.snapshot_index.value == 0 ? "" : " and a snapshot");
+      },
+      [](const Deliver& message) {
+        return "receives " + quoted_bytes(message.record) + " of type" + text(message.type.value) +
+               " from " + member_text(message.issuer);
+      },
+      [](const Submit& call) {
+        return "gets call" + text(call.request.value) + ", " + describe_call(call);
+      },
+      [](const Answered& answer) {
+        return "gets " + quoted_bytes(answer.value) + " for its Local" + text(answer.request.value);
+      },
+      [](const TimerFired& fired) { return "has its timer" + text(fired.timer.value) + " fire"; },
+      [](const Drawn& drawn) { return "draws" + text(drawn.value); },
+      [](const MembershipChanged&) { return std::string{"learns of new members"}; }};
+  return member_text(member) + ' ' + std::visit(words, input);
+}
+
+std::string describe_outcome(const std::optional<Outcome>& outcome) {
+  if (!outcome) return "nothing that is an Outcome";
+  constexpr std::array kinds{"Ok", "Preempted", "NoQuorum", "Stale", "Unknown"};
+  std::string line = kinds.at(static_cast<std::size_t>(outcome->kind));
+  if (outcome->owner) line += " by " + member_text(*outcome->owner);
+  if (outcome->kind != OutcomeKind::Ok) return line;
+  if (outcome->branch != 0) line += " on branch" + text(outcome->branch);
+  return line + " at time" + text(outcome->position.time) + ", version" +
+         text(outcome->position.version) + ", with the value " + quoted_bytes(outcome->value);
 }
 
 }  // namespace parley

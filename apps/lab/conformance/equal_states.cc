@@ -29,7 +29,7 @@ std::string put(Machine& machine, const Input& input) {
   return describe(effects) + "state " + to_hex(encoded(machine)) + "\n";
 }
 
-std::optional<std::string> compare(const Machine& earlier, const Machine& later,
+std::optional<std::string> compare(PrincipalId self, const Machine& earlier, const Machine& later,
                                    const std::function<OwnedInput()>& next) {
   const auto one = earlier.clone();
   const auto other = later.clone();
@@ -40,7 +40,9 @@ std::optional<std::string> compare(const Machine& earlier, const Machine& later,
     const std::string of_one = put(*one, put_to_both.input);
     const std::string of_other = put(*other, put_to_both.input);
     if (of_one != of_other)
-      return "effects of one machine:\n" + of_one + "effects of the other:\n" + of_other;
+      return "input " + std::to_string(i + 1) +
+             " of the comparison: " + describe_input(self, put_to_both.input) +
+             "\neffects of one machine:\n" + of_one + "effects of the other:\n" + of_other;
   }
   return std::nullopt;
 }
@@ -54,7 +56,7 @@ Bytes encoded(const Machine& machine) {
   return out;
 }
 
-std::optional<std::string> EqualStates::add(const Machine& machine,
+std::optional<std::string> EqualStates::add(PrincipalId self, const Machine& machine,
                                             const std::function<OwnedInput()>& next) {
   const auto [at, is_new] = seen_.try_emplace(encoded(machine));
   Seen& seen = at->second;
@@ -62,8 +64,9 @@ std::optional<std::string> EqualStates::add(const Machine& machine,
   if (is_new) {
     seen.first = machine.clone();
   } else {
-    if (seen.first != nullptr) difference = compare(*seen.first, machine, next);
-    if (!difference && seen.latest != nullptr) difference = compare(*seen.latest, machine, next);
+    if (seen.first != nullptr) difference = compare(self, *seen.first, machine, next);
+    if (!difference && seen.latest != nullptr)
+      difference = compare(self, *seen.latest, machine, next);
   }
   seen.latest = machine.clone();
   return difference;

@@ -29,7 +29,8 @@ class EqualStates {
   /// Compares the machine with earlier ones of equal bytes. Of each input that
   /// `next` gives, both take it and the same answers to what they draw. Returns
   /// the first difference, in words.
-  std::optional<std::string> add(const Machine& machine, const std::function<OwnedInput()>& next);
+  std::optional<std::string> add(PrincipalId self, const Machine& machine,
+                                 const std::function<OwnedInput()>& next);
 
  private:
   struct Seen {

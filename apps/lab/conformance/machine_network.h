@@ -5,6 +5,7 @@
 // fires. Stands in for kernel and world where a rule is about machines alone:
 // publications are repeated until progress or acknowledged by everybody, durable
 // ones outlive a crash, a step's records are durable before its messages leave.
+// It also has a virtual clock for waiting, and keeps its latest steps for the report of a failure.
 #pragma once
 
 #include <deque>
@@ -15,8 +16,10 @@
 #include <vector>
 
 #include "apps/lab/assumed_evidence.h"
+#include "apps/lab/conformance/breach.h"
 #include "apps/lab/world/disk.h"
 #include "core/api/machine.h"
+#include "core/base/prng.h"
 
 namespace parley {
 
@@ -34,8 +37,13 @@ class MachineNetwork {
     AssumedEvidence evidence{};
   };
 
-  /// Effect: every member is started.
-  MachineNetwork(MakeMember make, std::uint32_t members_count);
+  using Delivery = std::function<void(MachineNetwork&)>;
+
+  /// How long a suite waits for what a correct machine does eventually.
+  static constexpr Duration wait_max = 60s;
+
+  /// Effect: every member is started. `run` tells this run from others, as its seed does.
+  MachineNetwork(MakeMember make, std::uint32_t members_count, const std::string& run = {});
 
   /// Distinct from all that it gave before.
   RequestId new_request() { return RequestId{++requests_count_}; }
@@ -48,9 +56,7 @@ class MachineNetwork {
   /// Effect: the message arrives, unless its receiver is down; with `keep` it
   /// stays in flight, to arrive again.
   void deliver(std::size_t index, bool keep = false);
-  void lose(std::size_t index) {
-    messages_.erase(messages_.begin() + static_cast<std::ptrdiff_t>(index));
-  }
+  void lose(std::size_t index);
   /// Effect: messages arrive in their order until none is in flight, at most `limit`;
   /// timers of no time fire, for nothing comes together.
   void deliver_all(std::size_t limit = 100'000);
@@ -60,10 +66,16 @@ class MachineNetwork {
   bool up(PrincipalId member) const { return member_at(member).machine != nullptr; }
   void crash(PrincipalId member);
   void restart(PrincipalId member);
+  /// Crashes all members, and then restarts them.
+  void restart_all();
   /// Effect: one of the member's running timers fires. False when none runs.
   bool fire_timer(PrincipalId member);
   /// Fires each of the timers that run now, unless an earlier one cancels it.
   void fire_all_timers(PrincipalId member);
+  bool has_timers() const;
+  /// Lets virtual time pass until `done`, and returns whether that came within `limit`. Timers fire
+  /// when they are due, publications are repeated, and `delivery` carries the messages in between.
+  bool wait_until(const std::function<bool()>& done, Duration limit, const Delivery& delivery);
 
   const Machine& machine(PrincipalId member) const { return *member_at(member).machine; }
   std::uint32_t size() const { return static_cast<std::uint32_t>(members_.size()); }
@@ -79,13 +91,23 @@ class MachineNetwork {
   /// What was ever decided by anybody, by position.
   const std::map<std::uint64_t, SharedBytes>& decided() const { return decided_; }
   /// Why the decisions so far cannot all be right; empty while they can.
-  const std::string& disagreement() const { return disagreement_; }
+  std::string disagreement() const { return disagreement_ ? disagreement_->seen() : ""; }
+  /// The same, with the steps up to that decision.
+  const std::optional<Breach>& breach_of_agreement() const { return disagreement_; }
+
+  const StepLog& steps() const { return steps_; }
+  /// What was seen, with the steps so far.
+  Breach breach(std::string seen) const { return {std::move(seen), steps_.text()}; }
 
  private:
+  struct Timer {
+    bool is_of_no_time;
+    Duration due;
+  };
   struct Member {
     std::unique_ptr<Machine> machine{};  ///< Null while down.
     Disk disk{};
-    std::map<TimerId, SetTimer> timers{};
+    std::map<TimerId, Timer> timers{};
     std::map<PublicationId, Publish> publications{};
     std::map<PublicationId, PrincipalSet> owed{};
     std::map<std::uint64_t, SharedBytes> decided{};
@@ -94,7 +116,16 @@ class MachineNetwork {
   Member& member_at(PrincipalId id) { return members_[id.value]; }
   const Member& member_at(PrincipalId id) const { return members_[id.value]; }
   void step(PrincipalId id, const Input& input);
+  Message take(std::size_t index);
+  void fire(PrincipalId id, TimerId timer);
   void fire_timers_of_no_time();
+  bool fire_next_timer(Duration until);
+  void set_timer(Member& member, const SetTimer& timer);
+  /// Records a step, unless it is part of one that was recorded as a whole.
+  template <class Words>
+  void log_step(Words words) {
+    if (!is_within_step_) steps_.add(std::move(words));
+  }
   void perform(PrincipalId id, const Effects& effects);
   void persist(Member& member, const Effects& effects);
   void publish(PrincipalId id, const Publish& publish);
@@ -109,9 +140,17 @@ class MachineNetwork {
   std::map<RequestId, SharedBytes> replies_;
   std::uint64_t requests_count_ = 0;
   std::map<std::uint64_t, SharedBytes> decided_;
-  std::string disagreement_;
+  std::optional<Breach> disagreement_;
   std::uint64_t draws_ = 0;
   Effects effects_;
+  Duration now_{};
+  Prng delays_{1};
+  StepLog steps_;
+  bool is_within_step_ = false;
 };
+
+inline void deliver_everything(MachineNetwork& network) {
+  network.deliver_all();
+}
 
 }  // namespace parley

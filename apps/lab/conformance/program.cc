@@ -26,8 +26,13 @@ void check_needs(const ProgramFactory& factory, Findings& findings) {
   std::set<StatementType> types;
   for (const StatementNeed& need : factory.needs()) {
     const bool explained = *need.name != '\0' && *need.reason != '\0';
-    expect(findings, rule_needs, explained, need.name);
-    expect(findings, "statement types are listed once", types.insert(need.type).second, need.name);
+    const std::string which =
+        "type " + std::to_string(need.type.value) + " with the name '" + need.name + "' ";
+    const char* const steps = "the factory is asked for its needs";
+    expect(findings, rule_needs, explained,
+           {which + "has the reason '" + need.reason + "'", steps});
+    expect(findings, "statement types are listed once", types.insert(need.type).second,
+           {which + "is listed again", steps});
   }
 }
 
@@ -84,13 +89,18 @@ std::vector<Config> casts(const ProgramFactory& factory, const parley_plugin& de
 bool check_roles(const ProgramFactory& factory, const Config& config, Findings& findings) {
   std::set<std::string> names;
   PrincipalSet players;
+  const char* const steps =
+      "3 members are dealt out to the program's groups\nthe factory is asked for its roles";
   for (const RoleMembers& role : factory.roles(config)) {
-    expect(findings, "role names are non-empty and distinct",
-           *role.name != '\0' && names.insert(role.name).second, role.name);
+    expect(
+        findings, "role names are non-empty and distinct",
+        *role.name != '\0' && names.insert(role.name).second,
+        {"a role has the name '" + std::string{role.name} + "', which is empty or taken", steps});
     players |= role.members;
   }
-  expect(findings, "a program has a role", !names.empty());
-  return expect(findings, rule_roles, players.size() >= members_count);
+  expect(findings, "a program has a role", !names.empty(), {"the list of roles is empty", steps});
+  return expect(findings, rule_roles, players.size() >= members_count,
+                {"only " + std::to_string(players.size()) + " members have a role", steps});
 }
 
 }  // namespace
@@ -112,7 +122,7 @@ Findings check_program(const Plugin& plugin, const SuiteObserver* observer) {
       return factory.create(
           {.self = self, .config = config, .hash = stand_in_hash, .engine = &run_role});
     };
-    if (!expect(findings, rule_creates, make(PrincipalId{0}) != nullptr)) {
+    if (!expect_created(findings, rule_creates, make(PrincipalId{0}) != nullptr)) {
       return findings;
     }
     rehearse(make, *plugin.descriptor, declared_types(factory), findings);

@@ -2,7 +2,6 @@
 //
 // The rules of a protocol over properties (core/api/agent.h): three components and their entity
 // go through rounds, and its folds mean the same in any order.
-#include <map>
 #include <vector>
 
 #include "apps/lab/conformance/conformance.h"
@@ -32,11 +31,10 @@ class IndifferentApplication final : public Application {
 
 class ProtocolSuite {
  public:
-  explicit ProtocolSuite(const Protocol& protocol) : protocol_(protocol) {
-    for (const char* rule :
-         {rule_order, rule_repeats, rule_whole, rule_copies, rule_cut, rule_restores}) {
-      kept_.emplace(rule, true);
-    }
+  explicit ProtocolSuite(const Protocol& protocol)
+      : protocol_(protocol),
+        steps_("protocol " + std::string{protocol.name()} +
+               " starts on 3 components and their entity") {
     for (std::uint32_t i = 0; i < components_count; ++i) {
       siblings_.push_back(component_entity(PrincipalId{i}));
     }
@@ -54,19 +52,21 @@ class ProtocolSuite {
 
   void run(Findings& findings) {
     for (std::uint64_t round = 1; round <= rounds_count; ++round) {
-      for (const auto& component : components_) say_something(*component);
+      steps_.add("round " + std::to_string(round) + " begins, and every component ticks");
+      for (std::uint32_t i = 0; i < components_count; ++i) say_something(i);
       const Bytes aggregate = gather();
       Reader in{aggregate};
       entity_->take({.version = {Epoch{1}, round},
                      .members = components_count,
                      .contributors = components_count},
                     in, application_);
-      keep(rule_whole, in.finished());
+      keep(rule_whole, in.finished(),
+           "the entity did not read exactly the fold " + quoted_bytes(aggregate));
       announce({Epoch{1}, round});
     }
-    for (const auto& [rule, kept] : kept_) {
-      expect(findings, rule, kept, kept ? "" : protocol_.name());
-    }
+    expect_no_breaches(findings,
+                       {rule_copies, rule_whole, rule_repeats, rule_restores, rule_order, rule_cut},
+                       breaches_);
   }
 
  private:
@@ -76,9 +76,12 @@ class ProtocolSuite {
     agent.encode(out);
     return bytes;
   }
-  void keep(const char* rule, bool kept) { kept_[rule] = kept_[rule] && kept; }
+  void keep(const char* rule, bool kept, const std::string& seen) {
+    breaches_.check(rule, kept, steps_, seen);
+  }
 
-  void say_something(Agent& component) {
+  void say_something(std::uint32_t seat) {
+    Agent& component = *components_[seat];
     const auto callbacks = protocol_.callbacks();
     component.tick(application_);
     if (callbacks.empty()) return;
@@ -88,6 +91,8 @@ class ProtocolSuite {
     for (const char* type : callbacks[method].parameters) {
       write_invented_argument(type, prng_, out);
     }
+    steps_.add("component " + std::to_string(seat) + " gets callback " + std::to_string(method) +
+               " with " + quoted_bytes(arguments));
     component.input(method, arguments, application_);
   }
 
@@ -97,7 +102,8 @@ class ProtocolSuite {
     Reader left_in{left};
     Reader right_in{right};
     protocol_.fold(left_in, right_in, out);
-    keep(rule_whole, left_in.finished() && right_in.finished());
+    keep(rule_whole, left_in.finished() && right_in.finished(),
+         "a fold did not read exactly " + quoted_bytes(left) + " and " + quoted_bytes(right));
     return both;
   }
 
@@ -106,10 +112,17 @@ class ProtocolSuite {
     for (std::uint32_t i = 0; i < components_count; ++i) {
       Writer out{said[i]};
       components_[i]->contribute(true, out);
+      steps_.add("component " + std::to_string(i) + " contributes " + quoted_bytes(said[i]));
     }
     Bytes all = folded(folded(said[0], said[1]), said[2]);
-    keep(rule_order, all == folded(said[2], folded(said[1], said[0])));
-    if (protocol_.folds_repeatedly()) keep(rule_repeats, all == folded(all, said[1]));
+    const Bytes reversed = folded(said[2], folded(said[1], said[0]));
+    keep(rule_order, all == reversed,
+         "the orders 0, 1, 2 and 2, 1, 0 give " + describe_mismatch(all, reversed));
+    if (!protocol_.folds_repeatedly()) return all;
+    const Bytes again = folded(all, said[1]);
+    keep(rule_repeats, all == again,
+         "before and after a repetition of contribution 1, the fold is " +
+             describe_mismatch(all, again));
     return all;
   }
 
@@ -117,27 +130,34 @@ class ProtocolSuite {
     Bytes announcement;
     Writer out{announcement};
     entity_->announce(out);
+    steps_.add("the entity announces " + quoted_bytes(announcement));
     const std::unique_ptr<Agent> heir = protocol_.create(EntityKind::Root);
     Reader memory{announcement};
     heir->restore(memory);
     Bytes again;
     Writer again_out{again};
     heir->announce(again_out);
-    keep(rule_restores, again == announcement);
+    keep(rule_restores, again == announcement,
+         "the entity and one that was restored from that announce " +
+             describe_mismatch(announcement, again));
     for (auto& component : components_) {
       const Bytes before = state_of(*component);
       if (!announcement.empty()) {
-        Reader cut{ByteView{announcement}.first(prng_.below(announcement.size()))};
+        const ByteView part = ByteView{announcement}.first(prng_.below(announcement.size()));
+        Reader cut{part};
         component->learn(round, cut, application_);
-        keep(rule_cut, state_of(*component) == before);
+        keep(rule_cut, state_of(*component) == before,
+             "a component changed when it learnt only " + quoted_bytes(part));
       }
       const std::unique_ptr<Agent> twin = component->clone();
       for (Agent* one : {component.get(), twin.get()}) {
         Reader in{announcement};
         one->learn(round, in, application_);
-        keep(rule_whole, in.finished());
+        keep(rule_whole, in.finished(), "a component did not read exactly the announcement");
       }
-      keep(rule_copies, state_of(*component) == state_of(*twin));
+      keep(rule_copies, state_of(*component) == state_of(*twin),
+           "after the announcement, a component and its clone encode to " +
+               describe_mismatch(state_of(*component), state_of(*twin)));
     }
   }
 
@@ -147,7 +167,8 @@ class ProtocolSuite {
   std::vector<EntityId> siblings_;
   std::vector<std::unique_ptr<Agent>> components_;
   std::unique_ptr<Agent> entity_;
-  std::map<std::string, bool> kept_;
+  StepLog steps_;
+  Breaches breaches_;
 };
 
 }  // namespace

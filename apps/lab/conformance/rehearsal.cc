@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <deque>
 #include <iterator>
-#include <map>
 #include <optional>
 
 #include "apps/assembly/runners/runner_notes.h"
@@ -53,25 +52,6 @@ Bytes some_bytes(Prng& random) {
   for (std::uint8_t& byte : bytes) byte = static_cast<std::uint8_t>(random.next());
   return bytes;
 }
-
-/// Rules broken so far, each with its first occasion.
-class Breaches {
- public:
-  void check(const char* rule, bool kept, const std::string& detail) {
-    if (!kept) first_.try_emplace(rule, detail);
-  }
-  void report(Findings& findings) const {
-    for (const char* rule :
-         {rule_twin, rule_encode, rule_clone, rule_timer, rule_draw, rule_durable, rule_note,
-          rule_type, rule_log, rule_recover, rule_equal, rule_local, rule_epoch}) {
-      const auto broken = first_.find(rule);
-      expect(findings, rule, broken == first_.end(), broken == first_.end() ? "" : broken->second);
-    }
-  }
-
- private:
-  std::map<std::string, std::string> first_;
-};
 
 /// What a store would hold for one machine.
 class Log {
@@ -166,6 +146,13 @@ class Rehearsal {
   const Breaches& breaches() const { return breaches_; }
 
  private:
+  void check(const char* rule, bool kept, const auto& seen) {
+    breaches_.check(rule, kept, steps_, seen);
+  }
+  void check_effect(const char* rule, bool kept, const Effect& effect) {
+    check(rule, kept, [&] { return "the last step has the effect `" + describe(effect) + '`'; });
+  }
+
   void start(Member& member) {
     member.machine = make_(member.self);
     member.twin = make_(member.self);
@@ -285,15 +272,16 @@ class Rehearsal {
 
   void check_clone(Member& member) {
     const Bytes before = encoded(*member.machine);
+    steps_.add(member_text(member.self) + " is cloned, and the clone gets a call");
     const auto copy = member.machine->clone();
-    breaches_.check(rule_clone, copy != nullptr && encoded(*copy) == before,
-                    "the clone encodes to different bytes");
+    check(rule_clone, copy != nullptr && encoded(*copy) == before,
+          copy == nullptr ? "clone returned null" : "the clone encodes to different bytes");
     if (copy == nullptr) return;
     Effects ignored;
     const Bytes value = some_bytes(random_);
     copy->step(Submit{RequestId{++requests_count_}, PortId{1}, value}, ignored);
-    breaches_.check(rule_clone, encoded(*member.machine) == before,
-                    "a step of the clone changed the original");
+    check(rule_clone, encoded(*member.machine) == before,
+          "a step of the clone changed the original");
   }
 
   void restart(Member& member) {
@@ -306,8 +294,8 @@ class Rehearsal {
     });
     // A Draw or a record written at the start leads away from a bare restart.
     if (draws || persists(effects)) return;
-    breaches_.check(rule_recover, encoded(*again) == encoded(*member.machine),
-                    "two restarts from the same log gave different states");
+    check(rule_recover, encoded(*again) == encoded(*member.machine),
+          "two restarts from the same log gave different states");
   }
 
   static bool persists(const Effects& effects) {
@@ -324,26 +312,35 @@ class Rehearsal {
       bound = one_input(member, Drawn{random_.below(*bound)}, effects);
     }
     perform(member, effects);
-    const auto difference = member.states.add(*member.machine, [&] { return probe(member); });
-    breaches_.check(rule_equal, !difference, difference.value_or(""));
+    const auto difference =
+        member.states.add(member.self, *member.machine, [&] { return probe(member); });
+    check(rule_equal, !difference, [&] {
+      return member_text(member.self) + " encodes to the same bytes as earlier, but clones of " +
+             "the two states behave differently\n" + *difference;
+    });
   }
 
   /// Appends the effects; returns the bound of a Draw, if there was one.
   std::optional<std::uint64_t> one_input(Member& member, const Input& input, Effects& all) {
     Effects effects;
     Effects of_twin;
+    steps_.add(describe_input(member.self, input));
     member.machine->step(input, effects);
     member.twin->step(input, of_twin);
-    breaches_.check(rule_twin, describe(effects) == describe(of_twin),
-                    describe(effects) + "and\n" + describe(of_twin));
-    breaches_.check(rule_encode, encoded(*member.machine) == encoded(*member.twin),
-                    "two machines with the same history differ");
+    check(rule_twin, describe(effects) == describe(of_twin), [&] {
+      return "one machine has the effects\n" + describe(effects) +
+             "and another with the same inputs has\n" + describe(of_twin);
+    });
+    check(rule_encode, encoded(*member.machine) == encoded(*member.twin), [&] {
+      return "two machines with the same inputs encode to " +
+             describe_mismatch(encoded(*member.machine), encoded(*member.twin));
+    });
 
     std::optional<std::uint64_t> bound;
     for (const Effect& effect : effects) {
       const auto* draw = std::get_if<Draw>(&effect);
       if (draw == nullptr) continue;
-      breaches_.check(rule_draw, !bound && draw->bound > 0, describe(effect));
+      check_effect(rule_draw, !bound && draw->bound > 0, effect);
       bound = std::max<std::uint64_t>(draw->bound, 1);
     }
     all.insert(all.end(), effects.begin(), effects.end());
@@ -356,42 +353,41 @@ class Rehearsal {
       return persist != nullptr && std::holds_alternative<Append>(persist->change);
     });
     for (const Effect& effect : effects) {
-      std::visit(overloaded{
-                     [&](const Publish& publish) {
-                       breaches_.check(rule_durable, !publish.durable || appends, describe(effect));
-                       spread(member.self, publish.verifiers, publish.type, publish.record,
-                              AssumedEvidence{publish});
-                     },
-                     [&](const Send& send) {
-                       spread(member.self, PrincipalSet{send.to}, send.type, send.record);
-                     },
-                     [&](const Persist& persist) {
-                       breaches_.check(rule_log, member.log.apply(persist), describe(effect));
-                     },
-                     [&](const SetTimer& timer) {
-                       breaches_.check(rule_timer, timer.min.count() >= 0 && timer.min <= timer.max,
-                                       describe(effect));
-                       member.timers.insert(timer.timer);
-                     },
-                     [&](const CancelTimer& timer) { member.timers.erase(timer.timer); },
-                     [&](const Note& note) {
-                       breaches_.check(rule_note, notes_.contains(note.declaration->name),
-                                       note.declaration->name);
-                     },
-                     [&](const Local& local) {
-                       const bool fits = local.request.value >> local_request_bits == 0;
-                       breaches_.check(rule_local, fits, describe(effect));
-                       member.asked.insert(local.request);
-                     },
-                     [&](const ChangeMembership& change) {
-                       breaches_.check(rule_epoch, change.membership->epoch > member.epoch,
-                                       describe(effect));
-                       member.epoch = change.membership->epoch;
-                     },
-                     [&](const Reply& reply) { learn_branch(member, reply); },
-                     [](const auto&) {},
-                 },
-                 effect);
+      std::visit(
+          overloaded{
+              [&](const Publish& publish) {
+                check_effect(rule_durable, !publish.durable || appends, effect);
+                spread(member.self, publish.verifiers, publish.type, publish.record,
+                       AssumedEvidence{publish});
+              },
+              [&](const Send& send) {
+                spread(member.self, PrincipalSet{send.to}, send.type, send.record);
+              },
+              [&](const Persist& persist) {
+                check_effect(rule_log, member.log.apply(persist), effect);
+              },
+              [&](const SetTimer& timer) {
+                check_effect(rule_timer, timer.min.count() >= 0 && timer.min <= timer.max, effect);
+                member.timers.insert(timer.timer);
+              },
+              [&](const CancelTimer& timer) { member.timers.erase(timer.timer); },
+              [&](const Note& note) {
+                check(rule_note, notes_.contains(note.declaration->name),
+                      "the last step has the note '" + std::string{note.declaration->name} + "'");
+              },
+              [&](const Local& local) {
+                const bool fits = local.request.value >> local_request_bits == 0;
+                check_effect(rule_local, fits, effect);
+                member.asked.insert(local.request);
+              },
+              [&](const ChangeMembership& change) {
+                check_effect(rule_epoch, change.membership->epoch > member.epoch, effect);
+                member.epoch = change.membership->epoch;
+              },
+              [&](const Reply& reply) { learn_branch(member, reply); },
+              [](const auto&) {},
+          },
+          effect);
     }
   }
 
@@ -406,8 +402,8 @@ class Rehearsal {
   void spread(PrincipalId from, const PrincipalSet& verifiers, StatementType type,
               const SharedBytes& record, const AssumedEvidence& evidence = {}) {
     constexpr std::size_t in_flight_max = 512;
-    breaches_.check(rule_type, types_.empty() || types_.contains(type),
-                    "type " + std::to_string(type.value));
+    check(rule_type, types_.empty() || types_.contains(type),
+          "the last step sends a statement of type " + std::to_string(type.value));
     verifiers.for_each([&](PrincipalId to) {
       if (to == from || to.value >= members_count || random_.chance(100'000)) return;
       if (network_.size() < in_flight_max) network_.push_back({from, to, type, record, evidence});
@@ -422,6 +418,7 @@ class Rehearsal {
   Member members_[members_count];
   std::vector<Message> network_;
   Breaches breaches_;
+  StepLog steps_{"3 members get random inputs, among them forged statements and calls"};
   Prng random_{20'260'101};
   Prng probes_{20'260'102};  ///< Its own, so that probing does not change what happens.
   std::uint64_t requests_count_ = 0;
@@ -433,7 +430,11 @@ void rehearse(const MakeMember& make, const parley_plugin& plugin,
               const std::set<StatementType>& types, Findings& findings) {
   Rehearsal rehearsal{make, plugin, types, findings};
   rehearsal.run();
-  rehearsal.breaches().report(findings);
+  expect_no_breaches(
+      findings,
+      {rule_twin, rule_encode, rule_clone, rule_timer, rule_draw, rule_durable, rule_note,
+       rule_type, rule_log, rule_recover, rule_equal, rule_local, rule_epoch},
+      rehearsal.breaches());
 }
 
 }  // namespace parley

@@ -30,8 +30,8 @@ constexpr const char* rule_load = "the plugin loads and agrees with its note";
 constexpr const char* rule_ends = "the plugin's process ends by itself";
 constexpr const char* rule_deploys = "the file can be deployed as the backend of a key-value store";
 
-/// The child's report: findings one after the other, each `1 passed rule detail`, and last
-/// `0 nonce`. Between them, `2 rule` announces the rule that runs next. A plugin that ends the
+/// The child's report: findings one after the other, each `1 passed rule detail steps`, and
+/// last `0 nonce`. Between them, `2 rule` announces the rule that runs next. A plugin that ends the
 /// process early, with whatever exit status, does not come to that.
 constexpr std::uint8_t tag_end = 0;
 constexpr std::uint8_t tag_finding = 1;
@@ -44,6 +44,7 @@ Bytes encoded(const Finding& finding) {
   writer.u8(finding.passed ? 1 : 0);
   writer.text(finding.rule);
   writer.text(finding.detail);
+  writer.text(finding.steps);
   return out;
 }
 
@@ -72,9 +73,12 @@ ChildFindings read_findings(const std::string& output, const std::string& nonce)
       continue;
     }
     const bool passed = reader.u8() == 1;
-    Finding finding{std::string{reader.text()}, passed, std::string{reader.text()}};
-    if (!reader.ok()) return read;
-    read.findings.push_back(std::move(finding));
+    const std::string rule{reader.text()};
+    const std::string detail{reader.text()};
+    const std::string steps{reader.text()};
+    if (!reader.ok() || (!passed && (detail.empty() || steps.empty()))) return read;
+    read.findings.push_back(passed ? Finding::kept(rule, detail)
+                                   : Finding::broken(rule, {detail, steps}));
   }
   const bool ended = reader.text() == nonce && reader.finished();
   const auto is_load = [](const Finding& finding) { return finding.rule == rule_load; };
@@ -93,12 +97,18 @@ std::string how_it_ended(const ChildReport& child, bool complete) {
 
 Findings validate_file(const PluginFile& file, const ValidationOptions& options) {
   Findings findings;
-  const std::string reason = file.usable() ? "" : PluginRefusal{file.path, *file.refusal}.reason();
-  if (!expect(findings, rule_static, file.usable(), reason)) return findings;
+  if (!file.usable()) {
+    const std::string reason = PluginRefusal{file.path, *file.refusal}.reason();
+    add_finding(findings, Finding::broken(rule_static,
+                                          {reason, "the file is read, but none of its code runs"}));
+    return findings;
+  }
+  add_finding(findings, Finding::kept(rule_static));
   if (!options.suite.scenarios.empty()) return findings;
   const Result<Bytes> nonce = system_entropy(16);
   if (!nonce) {
-    expect(findings, rule_ends, false, nonce.error().message);
+    add_finding(findings, Finding::broken(
+                              rule_ends, {nonce.error().message, "the child process is prepared"}));
     return findings;
   }
 
@@ -111,7 +121,10 @@ Findings validate_file(const PluginFile& file, const ValidationOptions& options)
   if (!read.complete && !read.running.empty()) {
     how += " while checking the rule \"" + read.running + "\"";
   }
-  expect(findings, rule_ends, how.empty(), how);
+  const std::string steps = "a child process loads the plugin, and finishes " +
+                            std::to_string(read.findings.size()) + " checks of its suite";
+  add_finding(findings,
+              how.empty() ? Finding::kept(rule_ends) : Finding::broken(rule_ends, {how, steps}));
   return findings;
 }
 
@@ -123,16 +136,19 @@ bool all_passed(const Findings& findings) {
 }
 
 /// A detail may span lines; TAP's diagnostics are lines that start with '#'.
-void print_detail(const std::string& detail) {
+void print_detail(const char* heading, const std::string& detail) {
+  fmt::print("#   {}:\n", heading);
   std::istringstream lines{detail};
-  for (std::string line; std::getline(lines, line);) fmt::print("#   {}\n", printable(line));
+  for (std::string line; std::getline(lines, line);) fmt::print("#     {}\n", printable(line));
 }
 
 void print_tap(const PluginFile& file, const Findings& findings, std::size_t& number) {
   fmt::print("# {}\n", printable(file.path.string()));
   for (const Finding& finding : findings) {
     fmt::print("{} {} - {}\n", finding.passed ? "ok" : "not ok", ++number, finding.rule);
-    if (!finding.passed) print_detail(finding.detail);
+    if (finding.passed) continue;
+    print_detail("seen", finding.detail);
+    print_detail("steps", finding.steps);
   }
   std::fflush(stdout);
 }
@@ -147,7 +163,7 @@ void write_report(JsonWriter& json, const PluginFile& file, const Findings& find
   json.key("findings").begin_array();
   for (const Finding& finding : findings) {
     json.begin_object().key("rule").text(finding.rule).key("passed").boolean(finding.passed);
-    json.key("detail").text(finding.detail).end_object();
+    json.key("detail").text(finding.detail).key("steps").text(finding.steps).end_object();
   }
   json.end_array();
   matrix::write_cells(json, cells);
@@ -161,7 +177,9 @@ matrix::Cells validate_in_cluster(const PluginFile& file, const ValidationOption
   if (!is_source && (options.suite.cluster.empty() || !file.usable())) return {};
   const Result<matrix::Cells> cells =
       matrix::run_suite(file.path, options.suite, options.time_limit);
-  expect(findings, rule_deploys, cells.ok(), cells ? "" : cells.error().message);
+  const char* const steps = "a deployment file for a store on this backend is written and checked";
+  add_finding(findings, cells ? Finding::kept(rule_deploys)
+                              : Finding::broken(rule_deploys, {cells.error().message, steps}));
   return cells ? *cells : matrix::Cells{};
 }
 
@@ -216,9 +234,9 @@ int validate_in_child(const std::filesystem::path& path, const std::string& nonc
   announce(rule_load);
   const auto loaded = load_plugin(file);
   if (const auto* refusal = std::get_if<PluginRefusal>(&loaded)) {
-    say({rule_load, false, refusal->reason()});
+    say(Finding::broken(rule_load, {refusal->reason(), "a child process loads the file"}));
   } else {
-    say({rule_load, true, {}});
+    say(Finding::kept(rule_load));
     run_conformance(std::get<Plugin>(loaded), &observer);
   }
   write(encoded(tag_end, nonce));

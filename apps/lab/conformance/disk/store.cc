@@ -10,6 +10,8 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
+#include <utility>
 
 #include "apps/lab/conformance/conformance.h"
 #include "apps/lab/conformance/default_config.h"
@@ -111,16 +113,28 @@ struct ModelLog {
                persist.change);
   }
 
-  bool matches(const Recovered& recovered) const {
-    if (recovered.snapshot_index != snapshot_index || recovered.snapshot_chunks != chunks ||
-        recovered.records.size() != records.size()) {
-      return false;
-    }
+  /// Empty if the store recovered this log.
+  std::string difference_to(const Recovered& recovered) const {
+    const auto instead = [](std::uint64_t found, std::uint64_t expected) {
+      return std::to_string(found) + " instead of " + std::to_string(expected);
+    };
+    if (recovered.snapshot_index != snapshot_index)
+      return "the snapshot's index is " +
+             instead(recovered.snapshot_index.value, snapshot_index.value);
+    if (recovered.snapshot_chunks != chunks)
+      return "the snapshot has other chunks than were written";
+    if (recovered.records.size() != records.size())
+      return "the number of records is " + instead(recovered.records.size(), records.size());
     for (std::size_t i = 0; i < records.size(); ++i) {
       const Recovered::Record& record = recovered.records[i];
-      if (record.index.value != trimmed + 1 + i || record.bytes != records[i]) return false;
+      if (record.index.value != trimmed + 1 + i)
+        return "a record has the index " + instead(record.index.value, trimmed + 1 + i);
+      if (record.bytes != records[i]) {
+        return "record " + std::to_string(record.index.value) + " was written and recovered as " +
+               describe_mismatch(records[i], record.bytes);
+      }
     }
-    return true;
+    return {};
   }
 
  private:
@@ -162,6 +176,28 @@ Persist random_change(Prng& prng, const ModelLog& log) {
   return {std::move(snapshot)};
 }
 
+std::string describe_change(const StoreChange& change) {
+  const auto words = overloaded{
+      [](const Append& append) {
+        return "Append of " + std::to_string(append.record.size()) + " bytes";
+      },
+      [](const TruncateSuffix& cut) { return "TruncateSuffix " + std::to_string(cut.index.value); },
+      [](const TrimPrefix& trim) { return "TrimPrefix " + std::to_string(trim.index.value); },
+      [](const Snapshot& snapshot) { return "Snapshot " + std::to_string(snapshot.index.value); }};
+  return std::visit(words, change.persist.change) + " to instance " +
+         std::to_string(change.instance.value);
+}
+
+/// Of a long batch it shows only the end.
+std::string describe_batch(std::span<const StoreChange> changes) {
+  const std::span<const StoreChange> shown = changes.last(std::min<std::size_t>(changes.size(), 6));
+  std::string line = "append gets " + std::to_string(changes.size()) + " changes";
+  const char* separator = shown.size() == changes.size() ? ": " : ", which end with ";
+  for (const StoreChange& change : shown)
+    line += std::exchange(separator, ", ") + describe_change(change);
+  return line;
+}
+
 /// One store and the model of what it must hold.
 class StoreSuite {
  public:
@@ -173,8 +209,11 @@ class StoreSuite {
 
   Findings run() {
     expect(findings_, "the guarantee `durable` and the factory agree",
-           factory_.durable() == declared_durable_);
-    if (!expect(findings_, "a temporary directory can be created", !scratch_.path().empty()) ||
+           factory_.durable() == declared_durable_,
+           {declared_durable_ ? "only the descriptor says so" : "only the factory says so",
+            "the descriptor is read, and the factory is asked whether it is durable"});
+    if (!expect(findings_, "a temporary directory can be created", !scratch_.path().empty(),
+                {"mkdtemp failed", "a directory is created under TMPDIR"}) ||
         !open(scratch_.path() / "store", "an empty directory can be opened")) {
       return std::move(findings_);
     }
@@ -190,54 +229,58 @@ class StoreSuite {
   static constexpr const char* rule_model =
       "recover gives the snapshot and, without gaps, the records after it";
 
+  Breach breach(std::string seen) const { return {std::move(seen), steps_.text()}; }
+  bool fail(const char* rule, std::string seen) {
+    return add_finding(findings_, Finding::broken(rule, breach(std::move(seen))));
+  }
+
   bool open(const std::filesystem::path& directory, const char* rule) {
     begin_rule(findings_, rule);
+    steps_.add(std::string{store_ == nullptr ? "" : "the store is closed, and "} +
+               "the directory '" + directory.filename().string() + "' is opened");
     store_.reset();
     std::error_code failure;
     std::filesystem::create_directories(directory, failure);
     Result<std::unique_ptr<Store>> opened = factory_.open(directory, config_);
-    if (!opened) return expect(findings_, rule, false, opened.error().message);
+    if (!opened) return fail(rule, "open failed: " + opened.error().message);
     store_ = std::move(*opened);
-    return expect(findings_, rule, store_ != nullptr);
+    return expect(findings_, rule, store_ != nullptr, breach("open returned null"));
   }
 
-  /// Whether the store holds `model`; else `why` says what differs.
-  bool holds(const Model& model, std::string& why) {
+  /// Empty if the store holds `model`.
+  std::string difference_to(const Model& model) {
     for (std::size_t i = 0; i < instances_count; ++i) {
       const Result<Recovered> recovered = store_->recover(instance(i));
-      if (!recovered) {
-        why = recovered.error().message;
-        return false;
-      }
       const auto log = model.find(instance(i));
-      if (!(log == model.end() ? ModelLog{} : log->second).matches(*recovered)) {
-        why = "instance " + std::to_string(instance(i).value) + " differs from the model";
-        return false;
-      }
+      const std::string difference =
+          recovered ? (log == model.end() ? ModelLog{} : log->second).difference_to(*recovered)
+                    : "it failed: " + recovered.error().message;
+      if (!difference.empty())
+        return "in recover of instance " + std::to_string(instance(i).value) + ", " + difference;
     }
-    return true;
+    return {};
   }
 
   bool expect_model(const char* rule) {
     begin_rule(findings_, rule);
-    std::string why;
-    const bool held = holds(model_, why);
-    return expect(findings_, rule, held, why);
+    const std::string difference = difference_to(model_);
+    return difference.empty() ? add_finding(findings_, Finding::kept(rule))
+                              : fail(rule, difference);
   }
 
-  bool append(const std::vector<StoreChange>& changes) {
+  bool append(const std::vector<StoreChange>& changes, const char* rule = rule_append) {
     for (const StoreChange& change : changes) model_[change.instance].apply(change.persist);
-    begin_rule(findings_, rule_append);
+    begin_rule(findings_, rule);
+    steps_.add(describe_batch(changes));
     const Status appended = store_->append(changes);
-    if (!appended) expect(findings_, rule_append, false, appended.error().message);
-    return appended.ok();
+    return appended.ok() || fail(rule, "append failed: " + appended.error().message);
   }
 
-  bool sync() {
-    begin_rule(findings_, rule_sync);
+  bool sync(const char* rule = rule_sync) {
+    begin_rule(findings_, rule);
+    steps_.add("sync is called");
     const Status synced = store_->sync();
-    if (!synced) expect(findings_, rule_sync, false, synced.error().message);
-    return synced.ok();
+    return synced.ok() || fail(rule, "sync failed: " + synced.error().message);
   }
 
   std::vector<StoreChange> random_batch() {
@@ -253,11 +296,8 @@ class StoreSuite {
 
   void check_empty() {
     expect_model("an instance never written is empty");
-    begin_rule(findings_, rule_empty_append);
-    const Status appended = store_->append({});
-    expect(findings_, rule_empty_append, appended.ok());
-    begin_rule(findings_, rule_empty_sync);
-    expect(findings_, rule_empty_sync, store_->sync().ok());
+    if (append({}, rule_empty_append)) add_finding(findings_, Finding::kept(rule_empty_append));
+    if (sync(rule_empty_sync)) add_finding(findings_, Finding::kept(rule_empty_sync));
   }
 
   void check_sizes() {
@@ -278,15 +318,12 @@ class StoreSuite {
       for (std::uint64_t i = prng_.below(20); i > 0; --i) {
         if (!append(random_batch())) return;
       }
-      std::string why;
       const bool synced = sync();
       begin_rule(findings_, rule_model);
-      if (!synced || !holds(model_, why)) {
-        expect(findings_, rule_model, false, "round " + std::to_string(round) + ": " + why);
-        return;
-      }
+      const std::string difference = synced ? difference_to(model_) : "the sync before it failed";
+      if (!difference.empty()) return static_cast<void>(fail(rule_model, difference));
     }
-    expect(findings_, rule_model, true);
+    add_finding(findings_, Finding::kept(rule_model));
   }
 
   void check_many_records() {
@@ -307,8 +344,8 @@ class StoreSuite {
     constexpr const char* rule_crash =
         "a crash keeps all synced batches and a prefix of whole unsynced batches";
     if (!factory_.durable()) {
-      expect(findings_, rule_reopen, true, "not applicable: the store is not durable");
-      expect(findings_, rule_crash, true, "not applicable: the store is not durable");
+      for (const char* rule : {rule_reopen, rule_crash})
+        add_finding(findings_, Finding::kept(rule, "not applicable: the store is not durable"));
       return;
     }
     for (int round = 0; round < 3; ++round) {
@@ -329,27 +366,35 @@ class StoreSuite {
       prefixes.push_back(model_);
     }
     const std::filesystem::path image = scratch_.path() / ("image" + std::to_string(round));
+    steps_.add("the directory is copied to '" + image.filename().string() +
+               "', as a crash would leave it");
     if (!copy_at_one_moment(scratch_.path() / "store", image)) {
-      return expect(findings_, rule, false, "the directory kept changing while it was copied");
+      return fail(rule, "the directory kept changing while it was copied");
     }
     if (!open(image, "the directory of a crashed store can be opened")) return false;
-    begin_rule(findings_, rule);
-    std::string why;
-    const bool kept = std::any_of(prefixes.begin(), prefixes.end(),
-                                  [&](const Model& prefix) { return holds(prefix, why); });
-    expect(findings_, rule, kept, kept ? "" : why);
+    if (held_prefix(prefixes, rule) == nullptr) return false;
+    add_finding(findings_, Finding::kept(rule));
     // Everything that was pending is settled by an orderly end.
-    return kept && open(scratch_.path() / "store", "a used directory can be opened again") &&
+    return open(scratch_.path() / "store", "a used directory can be opened again") &&
            settle(prefixes, rule);
+  }
+
+  /// The longest of the prefixes that the store holds. If there is none, the rule is broken.
+  const Model* held_prefix(const std::vector<Model>& prefixes, const char* rule) {
+    begin_rule(findings_, rule);
+    const auto held = std::find_if(prefixes.rbegin(), prefixes.rend(), [&](const Model& prefix) {
+      return difference_to(prefix).empty();
+    });
+    if (held != prefixes.rend()) return &*held;
+    fail(rule, "it holds no prefix of the batches; compared with the last sync, " +
+                   difference_to(prefixes.front()));
+    return nullptr;
   }
 
   /// Effect: the model becomes the prefix that the store holds.
   bool settle(const std::vector<Model>& prefixes, const char* rule) {
-    begin_rule(findings_, rule);
-    std::string why;
-    const auto held = std::find_if(prefixes.rbegin(), prefixes.rend(),
-                                   [&](const Model& prefix) { return holds(prefix, why); });
-    if (held == prefixes.rend()) return expect(findings_, rule, false, why);
+    const Model* const held = held_prefix(prefixes, rule);
+    if (held == nullptr) return false;
     model_ = *held;
     return append(random_batch()) && sync();
   }
@@ -360,6 +405,7 @@ class StoreSuite {
   ScratchDirectory scratch_;
   Prng prng_{1};
   Model model_;
+  StepLog steps_{"the store has the default settings"};
   std::unique_ptr<Store> store_;
   Findings findings_;
 };

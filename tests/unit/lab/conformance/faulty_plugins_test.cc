@@ -4,6 +4,7 @@
 // breaks a rule, and the rule that must say so.
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <set>
 
 #include "apps/lab/conformance/conformance.h"
@@ -190,6 +191,33 @@ TEST(FaultyBackendTest, DecidingAloneIsFound) {
   EXPECT_TRUE(broken(findings, "committed values survive a crash of all members"));
   EXPECT_TRUE(broken(findings, "every member learns what was committed, from position 1"));
   EXPECT_TRUE(broken(findings, "invoke without a pull is answered Stale"));
+}
+
+TEST(FaultyPluginTest, AFailureSaysWhatWasSeenAndWhichStepsLedThere) {
+  const Findings backend = findings_of<AutocratFactory>(PARLEY_KIND_BACKEND);
+  const Findings object = findings_of<PileFactory<ObjectFault::HarmfulRestore>>(PARLEY_KIND_OBJECT);
+  const Findings stage = disseminator_findings<DisseminatorFault::Strangers>();
+  struct Row {
+    const Findings& findings;
+    std::string_view rule;
+    std::string_view seen;
+    std::string_view step;
+  };
+  for (const Row& row :
+       {Row{backend, "invoke without a pull", "the invoke was answered Ok",
+            "1. member 0 gets call 1, an invoke of 'x' on branch 0"},
+        Row{backend, "committed values survive a crash", "with the value ''", "member 2 crashes"},
+        Row{backend, "every member learns", "member 1 has emitted no Decide",
+            "member 0 decides 'x' at position 1"},
+        Row{backend, "members never decide differently", "position 1", "seed 1: 3 members start"},
+        Row{object, "a snapshot that is refused", "it refused, but", "it is asked to restore"},
+        Row{stage, "targets are a subset", "4711}", "targets({"}}) {
+    const auto found = std::ranges::find_if(
+        row.findings, [&](const Finding& each) { return each.rule.starts_with(row.rule); });
+    ASSERT_NE(found, row.findings.end()) << row.rule;
+    EXPECT_NE(found->detail.find(row.seen), std::string::npos) << found->detail;
+    EXPECT_NE(found->steps.find(row.step), std::string::npos) << found->steps;
+  }
 }
 
 /// What the first member alone decides is decided; everybody else is refused, so
