@@ -56,6 +56,8 @@ parley_add_plugin(backend multi_paxos
   backend/multi_paxos/recovery.cc backend/multi_paxos/state.cc backend/multi_paxos/transfer.cc
   backend/multi_paxos/durability.cc backend/multi_paxos/damaged_log.cc backend/multi_paxos/repair.cc)
 
+parley_add_plugin(backend raft backend/raft/plugin.cc backend/raft/raft.cc)
+
 parley_add_plugin(backend caspaxos
   backend/caspaxos/plugin.cc backend/caspaxos/caspaxos.cc backend/caspaxos/acceptor.cc
   backend/caspaxos/member.cc backend/caspaxos/pull.cc backend/caspaxos/push.cc

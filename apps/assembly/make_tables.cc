@@ -343,7 +343,7 @@ class TablesBuilder {
                                      .role_backend = serve,
                                      .checks_bodies = checks,
                                      .clients = engine.clients};
-              std::unique_ptr<Machine> machine = backend->create(spec);
+              std::unique_ptr<Machine> machine = create_backend(*backend, spec);
               if (lineage != nullptr) dynamic_cast<RoleRunner&>(*machine).succeed(lineage, spec);
               SessionPartitions::offer_to(*machine, initial);
               return std::make_unique<ObjectEngine>(own, std::move(machine));
@@ -352,7 +352,9 @@ class TablesBuilder {
         .wires = entry.wires};
     route.layout = entry.layout;
     if ((promises & PARLEY_GUARANTEE_RECOVERS) != 0) route.on_data_loss = OnDataLoss::Recover;
-    route.streams_recovery = (promises & PARLEY_GUARANTEE_STREAMS_RECOVERY) != 0;
+    const bool has_object_role =
+        is_log_backend(*backend) || (entry.layout != nullptr && !entry.is_byzantine());
+    route.streams_recovery = has_object_role || (promises & PARLEY_GUARANTEE_STREAMS_RECOVERY) != 0;
     // The recovery guard stops a node on one peer's word. Here a replica that has lost its data
     // is one of the faulty ones until it has fetched a state.
     if (entry.is_byzantine()) route.on_data_loss = OnDataLoss::Rejoin;

@@ -25,8 +25,7 @@ namespace parley {
 /// For the plugin's description. Add PARLEY_GUARANTEE_RECONFIGURES if every quorum is a majority
 /// of LogHost::members. Without it, Parley changes the members by copying the state.
 inline constexpr std::uint64_t log_backend_guarantees =
-    PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG | PARLEY_GUARANTEE_STREAMS_RECOVERY |
-    guarantee_takes_delay_reports;
+    PARLEY_GUARANTEE_LINEARIZABLE | PARLEY_GUARANTEE_LOG | guarantee_takes_delay_reports;
 
 /// One node's log, and its way to the other nodes. It is valid during one call of a LogProtocol,
 /// and what it returns is valid until the next change.

@@ -3,6 +3,7 @@
 // What a step writes down, and how the next life becomes what this one was.
 #include <algorithm>
 
+#include "core/api/recovered_records.h"
 #include "core/base/overloaded.h"
 #include "core/pool/notes.h"
 #include "core/pool/replay.h"
@@ -153,15 +154,16 @@ void RoleMachine::recover(const Recovered& recovered, Effects& effects) {
     image_bytes_ = image.size();
     restore(image, replay);
   }
-  for (const Recovered::Record& record : recovered.records) {
-    Reader in{record.bytes};
-    replay.record = record.bytes;
+  RecoveredRecords records{recovered};
+  while (const std::optional<RecordStream::Record> record = records.next()) {
+    Reader in{record->bytes};
+    replay.record = record->bytes;
     while (in.ok() && in.remaining() > 0) {
       std::visit([&](const auto& item) { this->replay(item, replay, effects); }, read_log_item(in));
     }
     PARLEY_ASSERT(in.ok() && "our own record does not decode");
-    last_record_ = record.index;
-    log_bytes_ += record.bytes.size();
+    last_record_ = record->index;
+    log_bytes_ += record->bytes.size();
   }
   agenda_.remove(std::move(replay.fired));
   endorsements_.mark_all_logged();

@@ -62,9 +62,8 @@ void RoleMachine::step(const Input& input, Effects& effects) {
 
 void RoleMachine::on_start(const Start& start, Effects& effects) {
   self_ = start.self;
-  const bool had_lives =
-      start.recovered.snapshot_index.value > 0 || !start.recovered.records.empty();
   recover(start.recovered, effects);
+  const bool had_lives = last_record_.value > 0;
   passing_publications_ = passing_first + (last_record_.value << 24);
   // Every life begins with a record, so that the next one knows that there was one.
   log_volatile_state();

@@ -79,8 +79,8 @@ class RoleMachine final : public Machine {
   static constexpr std::uint64_t passing_first = std::uint64_t{1} << 40;
 
  private:
+  friend class RoleConsensus;
   friend class RoleSuccession;
-  friend class SteppedSnapshot;
 
   class OwnRole {
    public:

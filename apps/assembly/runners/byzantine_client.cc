@@ -524,7 +524,7 @@ ReplicaStatus ByzantineClient::replica_status() const {
 }
 
 void ByzantineClient::encode(StateWriter& out) const {
-  role_machine().encode(out);
+  consensus().encode(out);
   fetcher_.encode(out);
   const auto write_push = [&](const Push& push) {
     out.varint(push.request.value);

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <iterator>
 
+#include "apps/assembly/runners/role_consensus.h"
 #include "apps/assembly/runners/runner_notes.h"
 #include "core/base/limits.h"
 #include "core/objects/engine.h"
@@ -85,7 +86,7 @@ bool ByzantineReplica::Executor::restore(ByteView snapshot) {
 
 ByzantineReplica::ByzantineReplica(std::unique_ptr<Role> role, const BackendSpec& spec,
                                    std::uint64_t snapshot_after)
-    : ReplicaRunner({.role = std::move(role), .hash = spec.hash, .snapshot_after = snapshot_after},
+    : ReplicaRunner(std::make_unique<RoleConsensus>(RoleSpec{.role = std::move(role), .hash = spec.hash, .snapshot_after = snapshot_after}),
                     spec, faulty_max(spec.members.size()) + 1),
       self_(spec.self),
       clients_(spec.clients),
@@ -118,7 +119,9 @@ void ByzantineReplica::step(const Input& input, Effects& effects) {
   const std::size_t first = effects.size();
   effects_seen_ = 0;
   if (starts) {
-    start_role(std::get<Start>(input), effects);
+    const auto& start = std::get<Start>(input);
+    const std::optional<Recovered> whole = SteppedSnapshot::assemble(start.recovered);
+    start_role(start, whole ? *whole : start.recovered, effects);
   } else if (!step_snapshots(input, effects) && !step_transfer(input, effects) &&
              !held_.step(input, effects) && !take_poll(input, effects) &&
              !view_change_.step(input, *this, effects)) {
@@ -313,7 +316,7 @@ ReplicaStatus ByzantineReplica::replica_status() const {
 }
 
 void ByzantineReplica::encode(StateWriter& out) const {
-  role_machine().encode(out);
+  consensus().encode(out);
   encode_transfer(out);
   if (!serves_whole_store()) return;
   repeats_.encode(out);

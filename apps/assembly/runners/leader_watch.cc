@@ -29,6 +29,19 @@ constexpr std::uint64_t lagging_candidate_ticks = 30;
 
 }  // namespace
 
+LeaderWatch LeaderWatch::with_changing_members(PrincipalId self, PrincipalSet members) {
+  LeaderWatch watch{self, std::move(members)};
+  watch.takes_guests_ = watch.are_all_upgraded_ = true;
+  return watch;
+}
+
+void LeaderWatch::suspect_sooner() {
+  peer_patience_min_ = patience_min / 2;
+  for (auto& [id, peer] : peers_) {
+    if (peer.patience == patience_min) peer.patience = peer_patience_min_;
+  }
+}
+
 void LeaderWatch::start(const LogState& log, Effects& effects) const {
   effects.push_back(Note{&runner_notes::watch_started, {members_.size()}});
   send_beats(log, effects);
@@ -39,7 +52,7 @@ LeaderWatch::Action LeaderWatch::on_tick(const LogState& log, Effects& effects) 
   if (allowance_ > 0) --allowance_;
   for (auto& [id, peer] : peers_) {
     const bool was_prompt = peer.silence++ == 0;
-    if (was_prompt && peer.patience > patience_min && round_ % exchange_ticks == 0) --peer.patience;
+    if (was_prompt && peer.patience > peer_patience_min_ && round_ % exchange_ticks == 0) --peer.patience;
   }
   Action action = Action::None;
   if (term_) {
@@ -55,12 +68,13 @@ LeaderWatch::Action LeaderWatch::on_tick(const LogState& log, Effects& effects) 
     if (should_probe(*term_, log)) action = Action::Probe;
   }
   // The role of a stalled leader may have stepped down without knowing whom it follows.
-  if ((!term_ || is_stalled()) && should_campaign(log)) {
+  if (is_member() && (!term_ || is_stalled()) && should_campaign(log)) {
     on_campaign();
     effects.push_back(Note{&runner_notes::campaign, {campaign_}});
     action = Action::Campaign;
   }
   send_beats(log, effects);
+  invited_ = {};
   return action;
 }
 
@@ -75,11 +89,16 @@ void LeaderWatch::send_beats(const LogState& log, Effects& effects) const {
                   .are_all_upgraded = are_all_upgraded_};
   if (term_) beat.term = term_->number;
   const std::optional<PrincipalId> latest = latest_leader(true);
-  (members_ - PrincipalSet{self_}).for_each([&](PrincipalId to) {
+  PrincipalSet recipients = members_ | invited_;
+  for (const auto& [id, peer] : peers_) {
+    if (peer.is_heard()) recipients.insert(id);
+  }
+  const StatementType type = is_member() ? MemberBeat::type : MemberBeat::type_of_guest;
+  (recipients - PrincipalSet{self_}).for_each([&](PrincipalId to) {
     const bool echoes = to == latest && beat.term < peers_.at(to).beat.term;
     beat.echoed_term = echoes ? peers_.at(to).beat.term.value() : 0;
     beat.echoed_round = echoes ? peers_.at(to).beat.round : 0;
-    effects.push_back(Send{to, MemberBeat::type, parley::encode(beat)});
+    effects.push_back(Send{to, type, parley::encode(beat)});
   });
   effects.push_back(SetTimer{timer, tick, tick});
 }
@@ -91,16 +110,17 @@ PrincipalSet LeaderWatch::maybe_older() const {
   return never_heard;
 }
 
-bool LeaderWatch::on_beat(PrincipalId from, ByteView record) {
+bool LeaderWatch::on_beat(PrincipalId from, ByteView record, bool is_of_guest) {
   const std::optional<MemberBeat> beat = decode<MemberBeat>(record);
-  if (!beat || from == self_ || !members_.contains(from)) return false;
-  Peer& peer = peers_[from];
+  if (!beat || from == self_ || (!takes_guests_ && (is_of_guest || !members_.contains(from)))) return false;
+  Peer& peer = peers_.try_emplace(from, Peer{.patience = peer_patience_min_}).first->second;
+  peer.is_guest = is_of_guest;
   // No heartbeat was lost, so the peer or its link was slow, and may be as slow again.
   if (beat->round == peer.beat.round + 1) {
     peer.patience = std::clamp(2 * peer.silence, peer.patience,
                                std::min(2 * peer.patience, peer_patience_ticks_max));
   }
-  if (beat->campaign > peer.beat.campaign) leaderless_ = 0;
+  if (beat->campaign > peer.beat.campaign && members_.contains(from)) leaderless_ = 0;
   if (beat->term && from == named_) named_until_ = 0;
   if (beat->has_served && !beat->is_stalled) campaign_ = 0;
   peer.beat = *beat;
@@ -177,7 +197,7 @@ std::optional<PrincipalId> LeaderWatch::best_follower(const PrincipalSet& among,
                                                       std::uint64_t committed_min) const {
   std::optional<PrincipalId> best;
   for (const auto& [id, peer] : peers_) {
-    if (!term_ || !among.contains(id) || !peer.is_heard() ||
+    if (!term_ || !among.contains(id) || !is_heard_member(id, peer) ||
         peer.beat.echoed_term != term_->number || peer.beat.committed < committed_min)
       continue;
     best = id;
@@ -192,7 +212,7 @@ bool LeaderWatch::is_stalled() const {
   }
   std::uint64_t patience = patience_min;
   for (const auto& [id, peer] : peers_) {
-    if (peer.is_heard()) patience = std::max(patience, peer.patience);
+    if (is_heard_member(id, peer)) patience = std::max(patience, peer.patience);
   }
   patience += allowance_;
   if (term_->decided_round == 0) patience += term_->extension;
@@ -210,7 +230,32 @@ PrincipalSet LeaderWatch::heard() const {
   for (const auto& [id, peer] : peers_) {
     if (peer.is_heard()) all.insert(id);
   }
-  return all;
+  return all & members_;
+}
+
+PrincipalSet LeaderWatch::former_members() const {
+  PrincipalSet nodes;
+  for (const auto& [id, peer] : peers_) {
+    if (peer.is_heard() && !peer.is_guest) nodes.insert(id);
+  }
+  return nodes - members_;
+}
+
+std::uint64_t LeaderWatch::fewest_slots(const PrincipalSet& among) const {
+  std::uint64_t fewest = UINT64_MAX;
+  for (const auto& [id, peer] : peers_) {
+    if (peer.is_heard() && among.contains(id)) fewest = std::min(fewest, peer.beat.slots);
+  }
+  return fewest;
+}
+
+PrincipalSet LeaderWatch::echoing_since(std::uint64_t round) const {
+  PrincipalSet nodes{self_};
+  for (const auto& [id, peer] : peers_) {
+    if (term_ && peer.beat.echoed_term == term_->number && peer.beat.echoed_round > round)
+      nodes.insert(id);
+  }
+  return nodes;
 }
 
 std::optional<PrincipalId> LeaderWatch::latest_leader(bool even_if_stalled) const {
@@ -225,7 +270,7 @@ std::optional<PrincipalId> LeaderWatch::latest_leader(bool even_if_stalled) cons
 std::uint64_t LeaderWatch::latest_campaign() const {
   std::uint64_t latest = campaign_;
   for (const auto& [id, peer] : peers_) {
-    if (peer.is_heard()) latest = std::max(latest, peer.beat.campaign);
+    if (is_heard_member(id, peer)) latest = std::max(latest, peer.beat.campaign);
   }
   return latest;
 }
@@ -233,7 +278,7 @@ std::uint64_t LeaderWatch::latest_campaign() const {
 void LeaderWatch::count_echoes(Term& term) const {
   std::vector<std::uint64_t> rounds{round_};
   for (const auto& [id, peer] : peers_) {
-    if (peer.beat.echoed_term == term.number) {
+    if (members_.contains(id) && peer.beat.echoed_term == term.number) {
       rounds.push_back(std::min(peer.beat.echoed_round, round_));
     }
   }
@@ -257,7 +302,7 @@ bool LeaderWatch::should_probe(Term& term, const LogState& log) const {
   if (term.decided_round == 0 || term.without_quorum >= exchange_ticks) return true;
   // Many protocols report a decision, or notice a gap, only with the next slot.
   const bool peer_lags = std::ranges::any_of(peers_, [&](const auto& each) {
-    return each.second.is_heard() && each.second.beat.committed < log.committed;
+    return is_heard_member(each.first, each.second) && each.second.beat.committed < log.committed;
   });
   if (!peer_lags) term.unchanged = 0;
   return term.unchanged >= 2 && std::has_single_bit(term.unchanged);
@@ -273,8 +318,8 @@ bool LeaderWatch::should_campaign(const LogState& log) {
            !std::exchange(has_repeated_campaign_, true);
   }
   // As with Raft's pre-vote, a member that is cut off must not depose a leader that works.
-  const bool is_cut_off = std::ranges::any_of(peers_, [](const auto& each) {
-    return each.second.is_heard() && each.second.beat.sees_leader;
+  const bool is_cut_off = std::ranges::any_of(peers_, [&](const auto& each) {
+    return is_heard_member(each.first, each.second) && each.second.beat.sees_leader;
   });
   const bool has_majority = heard().size() > members_.size() / 2;
   if (is_cut_off || round_ < named_until_ ||
@@ -291,7 +336,8 @@ std::uint64_t LeaderWatch::campaign_delay(const LogState& log) const {
   if (delay > 0) delay += allowance_;
   if (term_) delay += exchange_ticks / 2;
   for (const auto& [id, peer] : peers_) {
-    if (!peer.is_heard()) continue;
+    // A new member that has not learned of its membership does not campaign.
+    if (!is_heard_member(id, peer) || peer.is_guest) continue;
     if (std::tie(peer.beat.campaign, log.slots, id) < std::tie(campaign_, peer.beat.slots, self_)) {
       delay += exchange_ticks;
     }
@@ -312,7 +358,9 @@ void LeaderWatch::encode(StateWriter& out) const {
     out.principal(id);
     write_message(out, peer.beat);
     write({peer.silence, peer.patience});
+    out.flag(peer.is_guest);
   }
+  out.principals(invited_);
   out.principals(named_ ? PrincipalSet{*named_} : PrincipalSet{});
   out.flag(has_repeated_campaign_);
   out.flag(may_campaign_alone_);

@@ -6,6 +6,9 @@
 //
 // No safety property rests on it. An idle, healthy cluster proposes nothing, because a program
 // need not discard its slots. Members of release 0.2.0 send no heartbeats.
+//
+// If the members can change, the other hosts take part too, so that they know the leader. Each node
+// then sends to its members, and to every node that it hears.
 #pragma once
 
 #include <map>
@@ -19,6 +22,8 @@ namespace parley {
 
 struct MemberBeat {
   static constexpr StatementType type{0xFE68};
+  /// The same record, from a node whose log does not name it as a member.
+  static constexpr StatementType type_of_guest{0xFE67};
 
   std::uint64_t round = 0;  ///< Counts the sender's ticks since it started.
   std::uint64_t slots = 0;
@@ -63,10 +68,17 @@ class LeaderWatch {
 
   LeaderWatch(PrincipalId self, PrincipalSet members) : self_(self), members_(std::move(members)) {}
 
+  static LeaderWatch with_changing_members(PrincipalId self, PrincipalSet members);
+
+  void set_members(PrincipalSet members) { members_ = std::move(members); }
+  /// The next heartbeat goes to these nodes too.
+  void invite(const PrincipalSet& nodes) { invited_ = nodes; }
+  /// From now on, a peer is suspected after 0.4 s instead of 0.8 s.
+  void suspect_sooner();
   void start(const LogState& log, Effects& effects) const;
   Action on_tick(const LogState& log, Effects& effects);
   /// Returns false if the record is no heartbeat of another member.
-  bool on_beat(PrincipalId from, ByteView record);
+  bool on_beat(PrincipalId from, ByteView record, bool is_of_guest = false);
   void on_own_delay(ByteView record) { on_delay(self_, record); }
   /// Returns false if the record is no DelayReport.
   bool on_delay(PrincipalId from, ByteView record);
@@ -93,6 +105,13 @@ class LeaderWatch {
   std::optional<PrincipalId> best_follower(const PrincipalSet& among,
                                            std::uint64_t committed_min) const;
   PrincipalSet peers() const { return members_ - PrincipalSet{self_}; }
+  bool is_member() const { return members_.contains(self_); }
+  /// The responsive nodes that take themselves for members, and are none.
+  PrincipalSet former_members() const;
+  /// Of the responsive peers among these; UINT64_MAX if there is none.
+  std::uint64_t fewest_slots(const PrincipalSet& among) const;
+  /// This leader, and the nodes that have answered a heartbeat of a later round.
+  PrincipalSet echoing_since(std::uint64_t round) const;
   /// Whether this member leads, but has lost its quorum or decides nothing.
   bool is_stalled() const;
   std::uint64_t round() const { return round_; }
@@ -113,6 +132,7 @@ class LeaderWatch {
     MemberBeat beat{};
     std::uint64_t silence = 0;
     std::uint64_t patience = patience_min;
+    bool is_guest = false;
     bool is_heard() const { return silence < patience; }
   };
   struct Term {
@@ -129,7 +149,11 @@ class LeaderWatch {
 
   void send_beats(const LogState& log, Effects& effects) const;
   void keep_alive(PrincipalId member);
+  /// The responsive members, which may include this node.
   PrincipalSet heard() const;
+  bool is_heard_member(PrincipalId id, const Peer& peer) const {
+    return peer.is_heard() && members_.contains(id);
+  }
   std::optional<PrincipalId> latest_leader(bool even_if_stalled) const;
   std::uint64_t latest_campaign() const;
   void count_echoes(Term& term) const;
@@ -139,7 +163,10 @@ class LeaderWatch {
 
   PrincipalId self_;
   PrincipalSet members_;
+  bool takes_guests_ = false;
+  PrincipalSet invited_{};
   std::map<PrincipalId, Peer> peers_{};
+  std::uint64_t peer_patience_min_ = patience_min;
   std::uint64_t round_ = 1;
   std::optional<Term> term_{};
   std::optional<PrincipalId> named_{};  ///< By the role's latest `follows`.

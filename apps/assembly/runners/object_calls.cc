@@ -17,7 +17,7 @@ constexpr std::uint64_t terms_max = std::uint64_t{1} << (64 - branch_counter_bit
 void ObjectRole::on_submit(const Submit& submit, Effects& effects) {
   if (submit.port == port_transfer_leadership) {
     const auto transfer = decode<LeadershipTransfer>(submit.value);
-    if (transfer && awaits_transfer(*transfer)) election_.begin(*transfer, *watch_);
+    if (transfer) hand_over(*transfer);
     return effects.push_back(answer_to(submit.request, {}));
   }
   if (submit.port == port_delay) {
@@ -38,14 +38,15 @@ void ObjectRole::on_pull(const Submit& submit, Effects& effects) {
     effects.push_back(answer_to(submit.request, {.kind = OutcomeKind::Preempted}));
     return;
   }
-  if (const std::optional<PrincipalId> other = other_leader(); other && !call->moves_owner) {
+  const bool moves_owner = call->moves_owner && (!watch_ || watch_->is_member());
+  if (const std::optional<PrincipalId> other = other_leader(); other && !moves_owner) {
     effects.push_back(answer_to(submit.request, {.kind = OutcomeKind::Preempted, .owner = other}));
     return;
   }
-  pulls_.push_back({{submit.request}, call->with_state, call->moves_owner});
+  pulls_.push_back({{submit.request}, call->with_state, moves_owner});
   if (leader_) {
     serve_pulls(effects);
-  } else if (call->moves_owner || !watch_) {
+  } else if (moves_owner || !watch_) {
     // Other pulls leave it to the watch, or each of many callers would begin a ballot.
     if (watch_) watch_->on_campaign();
     ask(input_lead, {}, effects);
@@ -55,7 +56,7 @@ void ObjectRole::on_pull(const Submit& submit, Effects& effects) {
 
 /// Effect: pulls have their branches, if this member can give any.
 void ObjectRole::serve_pulls(Effects& effects) {
-  if (!is_serving() || replica_->slots < leader_->first) return;
+  if (!is_ready()) return;
   for (const Pull& pull : std::exchange(pulls_, {})) open_branch(pull, effects);
 }
 
@@ -86,8 +87,7 @@ void ObjectRole::on_push(const Submit& submit, Effects& effects) {
 }
 
 bool ObjectRole::takes_calls() const {
-  return is_serving() && replica_->slots >= leader_->first && leader_->term < terms_max &&
-         pulls_.empty();
+  return is_ready() && leader_->term < terms_max && pulls_.empty();
 }
 
 void ObjectRole::step_call(DirectCall call, Effects& effects) {
@@ -152,7 +152,7 @@ void ObjectRole::on_calls_timer(Effects& effects) {
 }
 
 void ObjectRole::encode(StateWriter& out) const {
-  role_machine().encode(out);
+  consensus().encode(out);
   if (transfers_state()) encode_transfer(out);
   branches_.encode(out);
   if (watch_) watch_->encode(out);

@@ -5,9 +5,11 @@
 
 #include <algorithm>
 
+#include "apps/assembly/runners/role_consensus.h"
 #include "core/api/node_delays.h"
 #include "core/base/overloaded.h"
 #include "core/pool/notes.h"
+#include "plugins/kit/backend/log_retention.h"
 
 namespace parley {
 
@@ -51,7 +53,8 @@ Bytes ObjectRole::Replica::snapshot() const {
 }
 
 bool ObjectRole::Replica::restore(ByteView snapshot) {
-  Replica read{*state_};
+  if (snapshot.empty()) return true;  // `resume` has read it.
+  Replica read{*initial_};
   Reader in{snapshot};
   read.begin_at(in);
   if (marks) read.marks = TransferMarks::read(in);
@@ -60,33 +63,66 @@ bool ObjectRole::Replica::restore(ByteView snapshot) {
   return true;
 }
 
-bool ObjectRole::Replica::install(transfer::FetchedState& state) {
-  Replica read{*state_};
-  const Bytes head = state.restore(*read.state_).value_or(Bytes{});
+void ObjectRole::Replica::resume(PartReader& in) {
+  constexpr int head_numbers = 4;
+  constexpr int marks_numbers = 2;
+  Bytes head;
+  for (int left = head_numbers + (marks ? marks_numbers : 0); left > 0; --left)
+    Writer{head}.varint(in.varint());
+  Reader numbers{head};
+  begin_at(numbers);
+  if (marks) marks = TransferMarks::read(numbers);
+  const bool is_whole = in.ok() && state_->restore_parts([&] { return in.next_part(); });
+  PARLEY_ASSERT(is_whole && "the log lacks a part of its snapshot");
+}
+
+bool ObjectRole::Replica::install(transfer::FetchedState& state,
+                                  const std::function<void(Reader&)>& read_rest) {
+  bool has_old_state = true;
+  const auto make_room = [&](std::uint64_t read_bytes) {
+    if (!has_old_state || keeps_state_during_install(*state_, read_bytes)) return;
+    has_old_state = false;
+    state_ = OwnObject{*initial_};
+  };
+  Replica read{*initial_};
+  const Bytes head = state.restore(*read.state_, make_room).value_or(Bytes{});
   Reader in{head};
   read.begin_at(in);
-  if (!in.finished() || read.slots != state.slot) return false;
-  read.marks = marks;
-  *this = read;
+  read_rest(in);
+  if (!in.finished() || read.slots != state.slot) {
+    PARLEY_ASSERT(has_old_state && "a peer's state is malformed; a restart loads the old one");
+    return false;
+  }
+  slots = read.slots;
+  log_ = std::move(read.log_);
+  commit_ = read.commit_;
+  state_ = std::move(read.state_);
   return true;
 }
 
 ObjectRole::ObjectRole(std::unique_ptr<Role> role, const BackendSpec& spec,
                        std::uint64_t snapshot_after)
-    : ReplicaRunner({.role = std::move(role),
-                     .hash = spec.hash,
-                     .snapshot_after = snapshot_after,
-                     .issuer_bytes_max = issuer_bytes_max},
-                    spec, 1),
+    : ObjectRole(std::make_unique<RoleConsensus>(RoleSpec{.role = std::move(role),
+                                                          .hash = spec.hash,
+                                                          .snapshot_after = snapshot_after,
+                                                          .issuer_bytes_max = issuer_bytes_max}),
+                 spec,
+                 spec.members.contains(spec.self)
+                     ? std::optional{LeaderWatch{spec.self, spec.members}}
+                     : std::nullopt) {}
+
+ObjectRole::ObjectRole(std::unique_ptr<Consensus> consensus, const BackendSpec& spec,
+                       std::optional<LeaderWatch> watch)
+    : ReplicaRunner(std::move(consensus), spec, 1),
       replica_(std::make_unique<Replica>(spec.initial)),
       branches_({.stale_call = &object_role_notes::stale_call,
                  .stale_base = &object_role_notes::stale_base,
                  .dropped = &object_role_notes::branch_dropped,
                  .too_large = &object_role_notes::method_too_large}),
+      watch_(std::move(watch)),
       parts_(spec.self) {
   if (transfers_state()) replica_->marks.emplace();
-  if (spec.members.contains(spec.self)) watch_.emplace(spec.self, spec.members);
-  machine().attach(replica_.get());
+  if (role_machine() != nullptr) machine().attach(replica_.get());
 }
 
 ObjectRole::ObjectRole(const ObjectRole& other)
@@ -101,16 +137,17 @@ ObjectRole::ObjectRole(const ObjectRole& other)
       parts_(other.parts_),
       reporter_(other.reporter_),
       election_(other.election_),
+      has_latest_rules_(other.has_latest_rules_),
       is_legacy_(other.is_legacy_),
       starting_(other.starting_),
       calls_timer_runs_(other.calls_timer_runs_) {
-  machine().attach(replica_.get());
+  if (role_machine() != nullptr) machine().attach(replica_.get());
 }
 
 void ObjectRole::act_as_earlier_release() {
   is_legacy_ = true;
   watch_.reset();
-  machine() = RoleMachine{{.role = role().clone(), .component = replica_.get()}};
+  machine() = RoleMachine{{.role = machine().role().clone(), .component = replica_.get()}};
 }
 
 void ObjectRole::step(const Input& input, Effects& effects) {
@@ -126,6 +163,8 @@ void ObjectRole::step(const Input& input, Effects& effects) {
     if (leader_ && !log_state().has_proposals && leader_->reads.is_idle() && !is_drawing())
       election_.on_drained(leader_->term, effects);
   }
+  ask_for_promises(effects);
+  follow_up(effects);
   if (watch_) parts_.split(effects, first, watch_->maybe_older());
 }
 
@@ -147,14 +186,76 @@ void ObjectRole::dispatch(const Input& input, Effects& effects) {
     if (fired != nullptr && fired->timer == LeaderWatch::timer) return on_watch_timer(effects);
     if (const auto* deliver = std::get_if<Deliver>(&input)) return on_deliver(*deliver, effects);
   }
-  starting_ = std::holds_alternative<Start>(input);
-  starting_ ? start_role(std::get<Start>(input), effects) : run(input, effects);
+  const auto* const start = std::get_if<Start>(&input);
+  start != nullptr ? on_start(*start, effects) : run(input, effects);
+}
+
+void ObjectRole::on_start(const Start& start, Effects& effects) {
+  constexpr std::size_t decided_bytes_max = std::size_t{16} << 20;
+  const auto first = static_cast<std::ptrdiff_t>(effects.size());
+  std::size_t decided_bytes = 0;
+  // A node may skip Decides, and those of a long log would be a second copy of it.
+  const auto apply_decisions = [&] {
+    const std::size_t seen = effects.size();
+    hear_so_far(effects);
+    for (const Effect& effect : std::span{effects}.subspan(seen)) {
+      if (const auto* const decide = std::get_if<Decide>(&effect))
+        decided_bytes += decide->value.size() + sizeof(Effect);
+    }
+    if (start.recovered.stream == nullptr || decided_bytes <= decided_bytes_max) return;
+    const auto is_decide = [](const Effect& each) { return std::holds_alternative<Decide>(each); };
+    effects.erase(std::remove_if(effects.begin() + first, effects.end(), is_decide), effects.end());
+    decided_bytes = 0;
+  };
+  const SteppedSnapshot::Resumed resumed = SteppedSnapshot::resume(
+      start.recovered, [&](PartReader& in) { replica_->resume(in); }, apply_decisions);
+  starting_ = true;
+  start_role(start, resumed.log, effects);
   starting_ = false;
+  // The consensus has seen only its own part of the snapshot.
+  if (Consensus::Stored stored = consensus().stored(); resumed.image_bytes) {
+    stored.image_bytes = std::max(stored.image_bytes, *resumed.image_bytes);
+    consensus().set_stored(stored);
+  }
+  review_rules();
+}
+
+void ObjectRole::review_rules() {
+  constexpr std::uint32_t cluster_version_promised_slots = 7;
+  if (has_latest_rules_ || rules_version() < cluster_version_promised_slots) return;
+  has_latest_rules_ = true;
+  if (watch_) watch_->suspect_sooner();
+}
+
+bool ObjectRole::is_ready() const {
+  return is_serving() && replica_->slots >= leader_->first &&
+         (!has_latest_rules_ || leader_->reads.has_promises());
+}
+
+void ObjectRole::ask_for_promises(Effects& effects) {
+  if (!has_latest_rules_ || !leader_ || leader_->reads.has_promises() ||
+      replica_->slots < leader_->first || is_drawing())
+    return;
+  reporter_.promise(leader_->first);
+  leader_->reads.ask_for_promises(effects);
+  serve_pulls(effects);
+}
+
+void ObjectRole::set_members(const PrincipalSet& members) {
+  watch().set_members(members);
+  if (leader_) leader_->reads.set_peers(watch().peers());
+}
+
+std::optional<PrincipalId> ObjectRole::hand_over(const LeadershipTransfer& transfer) {
+  if (awaits_transfer(transfer)) election_.begin(transfer, watch());
+  return election_.successor();
 }
 
 /// A malformed heartbeat or part reaches the role, which notes it as a statement of no known type.
 void ObjectRole::on_deliver(const Deliver& deliver, Effects& effects) {
-  if (deliver.type == MemberBeat::type && watch_->on_beat(deliver.issuer, deliver.record)) {
+  const bool is_of_guest = deliver.type == MemberBeat::type_of_guest;
+  if ((deliver.type == MemberBeat::type || is_of_guest) &&
+      watch_->on_beat(deliver.issuer, deliver.record, is_of_guest)) {
     parts_.on_heartbeat(deliver.issuer, effects);
     serve_pulls(effects);
     return redirect_pulls(effects);
@@ -166,10 +267,11 @@ void ObjectRole::on_deliver(const Deliver& deliver, Effects& effects) {
     const std::optional<AppliedReport> report = decode<AppliedReport>(deliver.record);
     if (!report || !leader_) return;
     leader_->reads.on_report(deliver.issuer, *report, leader_->next.slot, effects);
+    if (has_latest_rules_) serve_pulls(effects);
     return serve_reads(effects);
   }
   if (deliver.type == PlannedElection::type_request) {
-    if (leader_ || !election_.on_request(deliver.issuer, deliver.record, *watch_)) return;
+    if (leader_ || !watch_->is_member() || !election_.on_request(deliver.issuer, deliver.record, *watch_)) return;
     watch_->on_campaign();
     ask(input_lead, {}, effects);
     return;
@@ -196,7 +298,7 @@ void ObjectRole::on_watch_timer(Effects& effects) {
 }
 
 LeaderWatch::LogState ObjectRole::log_state() const {
-  return {replica_->slots, replica_->commit(),
+  return {slots_held(), replica_->commit(),
           leader_ && (!leader_->proposed.empty() || leader_->has_queued())};
 }
 
@@ -233,9 +335,15 @@ std::optional<transfer::KeptState> ObjectRole::current_state() const {
 }
 
 bool ObjectRole::install(transfer::FetchedState& state, Effects& effects) {
+  return install_with(state, [](Reader& /*in*/) {}, effects);
+}
+
+bool ObjectRole::install_with(transfer::FetchedState& state,
+                              const std::function<void(Reader&)>& read_rest, Effects& effects) {
   // The state covers slots of this leader's own, and it cannot tell what they hold.
   if (leader_ && state.slot > leader_->first) stop_leading(effects);
-  if (!replica_->install(state)) return false;
+  if (!replica_->install(state, read_rest)) return false;
+  review_rules();
   serve_pulls(effects);
   return true;
 }
@@ -265,6 +373,7 @@ void ObjectRole::on_leads(Reader in, Effects& effects) {
 
 void ObjectRole::on_follows(Reader in, Effects& effects) {
   stop_leading(effects);
+  if (in.remaining() == 0) return;  // A log backend may not know the leader.
   other_ = PrincipalId{static_cast<std::uint32_t>(in.varint())};
   if (watch_) watch_->on_follows(*other_);
   effects.push_back(Note{&object_role_notes::follows, {other_->value}});
@@ -293,6 +402,7 @@ void ObjectRole::on_decided(Reader in, Effects& effects) {
     ++waiting;
   }
   ++replica_->slots;
+  review_rules();
   for (const Read& read : batch.reads) answer_read(read.request, read.method, effects);
   if (leader_ && leader_->has_queued()) expect_batch(effects);
   serve_pulls(effects);

@@ -5,6 +5,8 @@
 //
 // The object's state is what was decided. It is written with the role's snapshots, and what
 // came after them the role tells again.
+//
+// LogRunner runs a log backend on this class. "The role" is then its LogConsensus.
 #pragma once
 
 #include <deque>
@@ -21,7 +23,7 @@
 
 namespace parley {
 
-class ObjectRole final : public ReplicaRunner, public DirectBackend, public ObservableBackend {
+class ObjectRole : public ReplicaRunner, public DirectBackend, public ObservableBackend {
  public:
   /// `snapshot_after` as RoleSpec's.
   ObjectRole(std::unique_ptr<Role> role, const BackendSpec& spec,
@@ -63,12 +65,46 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend, public Obse
   /// hundreds of full slots to catch up.
   static constexpr std::uint64_t issuer_bytes_max = std::uint64_t{512} << 20;
 
+ protected:
+  ObjectRole(std::unique_ptr<Consensus> consensus, const BackendSpec& spec,
+             std::optional<LeaderWatch> watch);
+
+  /// Called at the end of each step.
+  virtual void follow_up(Effects& /*effects*/) {}
+  /// For the choice of a candidate: the slots that this node knows, as far as the runner can tell.
+  virtual std::uint64_t slots_held() const { return replica_->slots; }
+
+  /// Whether this member leads, is not stalled, and transfers no leadership.
+  bool is_serving() const {
+    return leader_ && !election_.is_running() && !(watch_ && watch_->is_stalled());
+  }
+  /// The member to which calls go, unless this one serves them.
+  std::optional<PrincipalId> other_leader() const;
+  /// 0 unless this member leads.
+  std::uint64_t leading_term() const { return leader_ ? leader_->term : 0; }
+  /// Precondition of both: there is a watch.
+  LeaderWatch& watch() { return watch_.value(); }
+  void set_members(const PrincipalSet& members);
+  /// Begins to transfer the leadership. Returns the successor, if there is one.
+  std::optional<PrincipalId> hand_over(const LeadershipTransfer& transfer);
+  /// Does nothing if another slot is about to be proposed.
+  void propose_empty_slot(Effects& effects);
+  /// Reads a slot's count and its tag, if it has one. Returns how many methods follow.
+  static std::uint64_t skip_to_methods(Reader& list);
+
+  const Object& replica_state() const override { return replica_->state(); }
+  std::uint64_t slots_covered() const override { return replica_->slots; }
+  std::optional<transfer::KeptState> current_state() const override;
+  /// `read_rest` takes what a subclass has added to the head of the state.
+  bool install_with(transfer::FetchedState& state, const std::function<void(Reader&)>& read_rest,
+                    Effects& effects);
+
  private:
   /// The object as far as it is decided, and what this member proposed after that. Kept with
   /// the role as if it were its component.
   class Replica final : public Component {
    public:
-    explicit Replica(const Object& initial) : state_(initial) {}
+    explicit Replica(const Object& initial) : initial_(&initial), state_(initial) {}
 
     const ReplicatedLog& log() const { return log_; }
     EntryIndex commit() const { return commit_; }
@@ -85,7 +121,9 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend, public Obse
     Bytes snapshot_head() const;
     /// Takes the position that `head` wrote. The reader fails if it is malformed.
     void begin_at(Reader& in);
-    bool install(transfer::FetchedState& state);
+    bool install(transfer::FetchedState& state, const std::function<void(Reader&)>& read_rest);
+    /// Restores what `snapshot` wrote, from parts.
+    void resume(PartReader& in);
 
     /// Effect: the log ends with the method. A slot is a logical time: one member's, for ever.
     void append(std::uint64_t slot, SharedBytes method) {
@@ -105,6 +143,7 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend, public Obse
     bool restore(ByteView snapshot) override;
 
    private:
+    const Object* initial_;
     ReplicatedLog log_;
     EntryIndex commit_ = 0;
     OwnObject state_;
@@ -157,6 +196,8 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend, public Obse
 
   // The role.
   void dispatch(const Input& input, Effects& effects);
+  void on_start(const Start& start, Effects& effects);
+  void review_rules();
   void on_deliver(const Deliver& deliver, Effects& effects);
   bool hear(const Output& output, Effects& effects) override;
   void on_leads(Reader in, Effects& effects);
@@ -169,12 +210,9 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend, public Obse
   // Failure detection.
   void on_watch_timer(Effects& effects);
   LeaderWatch::LogState log_state() const;
-  /// Whether this member leads, is not stalled, and transfers no leadership.
-  bool is_serving() const {
-    return leader_ && !election_.is_running() && !(watch_ && watch_->is_stalled());
-  }
-  /// The member to which calls go, unless this one serves them.
-  std::optional<PrincipalId> other_leader() const;
+  /// Whether this leader knows all that was decided before, and no earlier one can serve a read.
+  bool is_ready() const;
+  void ask_for_promises(Effects& effects);
 
   // Slots (object_slots.cc).
   void add_to_batch(RequestId request, Branches::Pushed& pushed, Effects& effects);
@@ -186,15 +224,11 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend, public Obse
   void propose_batch(Effects& effects);
   bool offer_slot(Effects& effects);
   bool can_tag_slots() const;
-  /// Reads a slot's count and its tag, if it has one. Returns how many methods follow.
-  static std::uint64_t skip_to_methods(Reader& list);
 
   // Snapshots and state transfer.
-  const Object& replica_state() const override { return replica_->state(); }
   Bytes snapshot_head() const override { return replica_->snapshot_head(); }
   TransferMarks& transfer_marks() override { return replica_->marks.value(); }
-  std::uint64_t slots_covered() const override { return replica_->slots; }
-  std::optional<transfer::KeptState> current_state() const override;
+  bool writes_only_parts() const override { return has_latest_rules_; }
   bool install(transfer::FetchedState& state, Effects& effects) override;
 
   // Callers.
@@ -214,10 +248,11 @@ class ObjectRole final : public ReplicaRunner, public DirectBackend, public Obse
   std::optional<Leader> leader_{};      ///< This member leads.
   std::optional<PrincipalId> other_{};  ///< Who else does.
   std::vector<Pull> pulls_{};
-  std::optional<LeaderWatch> watch_{};  ///< Only on a member.
+  std::optional<LeaderWatch> watch_{};  ///< Of a role, only on a member.
   StatementParts parts_;
   AppliedReporter reporter_{};
   PlannedElection election_{};
+  bool has_latest_rules_ = false;  ///< Those of cluster version 7.
   bool is_legacy_ = false;  ///< See act_as_earlier_release.
   bool starting_ = false;   ///< Whatever the role tells may be of an earlier life.
   bool calls_timer_runs_ = false;

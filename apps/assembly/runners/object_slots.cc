@@ -89,7 +89,7 @@ void ObjectRole::add_to_batch(RequestId request, Branches::Pushed& pushed, Effec
 void ObjectRole::serve_reads(Effects& effects) {
   std::vector<ReadIndex::Read> reads = leader_->reads.take_confirmed();
   if (!reads.empty() && !leader_->reads.is_idle()) expect_batch(effects);
-  if (replica_->slots < leader_->reads.slots_needed())
+  if (replica_->slots < std::max(leader_->reads.slots_needed(), reporter_.promised_slots()))
     return read_after_next_slot(std::move(reads), effects);
   for (const ReadIndex::Read& read : reads) answer_read(read.request, read.method, effects);
 }
@@ -136,6 +136,11 @@ void ObjectRole::propose_batch(Effects& effects) {
     stop_leading(effects);
   }
   // Otherwise the role may only limit its slots in flight, and the next decision offers it again.
+}
+
+void ObjectRole::propose_empty_slot(Effects& effects) {
+  if (leader_ && !leader_->has_queued() && leader_->proposed.size() < proposed_max)
+    offer_slot(effects);
 }
 
 /// Gives the role the oldest queued slot, or an empty one. False: the role refused it, and this

@@ -18,6 +18,7 @@ class PlannedElection {
   static constexpr StatementType type_request{0xFE6D};
 
   bool is_running() const { return successor_.has_value(); }
+  std::optional<PrincipalId> successor() const { return successor_; }
   /// As TransferringBackend::awaits_transfer. The successor may need this member's vote.
   bool is_awaited(const LeadershipTransfer& transfer, const LeaderWatch& watch) const {
     return successor_ ? transfer.candidates.contains(*successor_)

@@ -12,16 +12,17 @@ bool AppliedReporter::step(const Input& input, std::uint64_t slots, Effects& eff
   const auto* const deliver = std::get_if<Deliver>(&input);
   if (pending_) {
     start_ = std::get<Drawn>(input).value + 1;
-  } else if (deliver != nullptr && deliver->type == AppliedQuery::type) {
-    if (const auto query = decode<AppliedQuery>(deliver->record))
-      pending_.emplace(deliver->issuer, *query);
+  } else if (deliver != nullptr && (deliver->type == AppliedQuery::type || deliver->type == AppliedQuery::type_with_promise)) {
+    const std::optional<AppliedQuery> query = decode<AppliedQuery>(deliver->record);
+    if (query) pending_.emplace(deliver->issuer, *query);
+    if (query && deliver->type == AppliedQuery::type_with_promise) promise(query->first_slot);
   }
   if (!pending_) return false;
   if (start_ == 0) {
     effects.push_back(Draw{std::uint64_t{1} << 62});
     return true;
   }
-  const AppliedReport report{pending_->second, start_, slots};
+  const AppliedReport report{pending_->second, start_, std::max(slots, promised_)};
   effects.push_back(Send{pending_->first, AppliedReport::type, parley::encode(report)});
   pending_.reset();
   return true;
@@ -37,15 +38,30 @@ void ReadIndex::ask(Effects& effects) {
   if (!waiting_.empty() && in_round_.empty()) begin_round(effects);
 }
 
+void ReadIndex::ask_for_promises(Effects& effects) {
+  wants_promises_ = true;
+  if (!has_promises_ && awaited_.empty() && in_round_.empty()) begin_round(effects);
+}
+
 void ReadIndex::begin_round(Effects& effects) {
   PARLEY_ASSERT(in_round_.empty());
   in_round_.swap(waiting_);
   awaited_ = peers_;
+  minority_ = peers_.size() / 2;
+  round_has_promises_ = wants_promises_;
   has_aged_ = has_refused_ = false;
   ++query_.round;
   effects.push_back(Note{&runner_notes::read_round, {in_round_.size()}});
   const SharedBytes record = parley::encode(query_);
-  peers_.for_each([&](PrincipalId to) { effects.push_back(Send{to, AppliedQuery::type, record}); });
+  const StatementType type = wants_promises_ ? AppliedQuery::type_with_promise : AppliedQuery::type;
+  peers_.for_each([&](PrincipalId to) { effects.push_back(Send{to, type, record}); });
+  if (peers_.empty()) end_round();
+}
+
+void ReadIndex::end_round() {
+  awaited_.clear();
+  has_timed_out_ = false;
+  has_promises_ = has_promises_ || round_has_promises_;
 }
 
 void ReadIndex::on_report(PrincipalId from, const AppliedReport& report, std::uint64_t next_slot,
@@ -55,8 +71,8 @@ void ReadIndex::on_report(PrincipalId from, const AppliedReport& report, std::ui
   awaited_.erase(from);
   const bool is_new_start = std::exchange(starts_[from], report.start) != report.start;
   slots_needed_ = std::max({slots_needed_, report.slots, is_new_start ? next_slot + 1 : 0});
-  if (awaited_.empty()) {
-    has_timed_out_ = false;
+  if (awaited_.empty() || (round_has_promises_ && has_majority())) {
+    end_round();
   } else if (has_majority()) {
     effects.push_back(SetTimer{timer, minority_patience, minority_patience});
   }
@@ -90,7 +106,7 @@ std::vector<ReadIndex::Read> ReadIndex::take_all() {
 }
 
 void ReadIndex::encode(StateWriter& out) const {
-  for (const std::uint64_t number : {query_.round, slots_needed_, starts_.size()})
+  for (const std::uint64_t number : {query_.round, slots_needed_, minority_, starts_.size()})
     out.varint(number);
   for (const auto& [member, start] : starts_) {
     out.principal(member);
@@ -104,7 +120,7 @@ void ReadIndex::encode(StateWriter& out) const {
       out.bytes(read.method);
     }
   }
-  for (const bool flag : {has_aged_, has_timed_out_, has_refused_}) out.flag(flag);
+  for (const bool flag : {wants_promises_, round_has_promises_, has_promises_, has_aged_, has_timed_out_, has_refused_}) out.flag(flag);
 }
 
 }  // namespace parley

@@ -29,12 +29,14 @@ class ReplicaRunner : public RoleRunner, public TransferringBackend {
   };
 
   /// `attestations`: how many other members must attest a state.
-  ReplicaRunner(RoleSpec role, const BackendSpec& spec, std::size_t attestations);
+  ReplicaRunner(std::unique_ptr<Consensus> consensus, const BackendSpec& spec, std::size_t attestations);
 
   /// Whether all members know the records and messages that came after release 0.3.0.
   bool are_members_current() const;
-  /// Runs the role from its log.
-  void start_role(const Start& start, Effects& effects);
+  /// The cluster version of the replica, which selects the runner's rules. 0 if it has none.
+  virtual std::uint32_t rules_version() const;
+  /// Runs the role from `log`, which is that of `start` without the parts of snapshots.
+  void start_role(const Start& start, const Recovered& log, Effects& effects);
   /// Returns false if the input is not about snapshots.
   bool step_snapshots(const Input& input, Effects& effects);
   void encode_snapshots(StateWriter& out) const;
@@ -50,6 +52,10 @@ class ReplicaRunner : public RoleRunner, public TransferringBackend {
   void restore_role(Effects& effects);
   /// Fetches states and writes snapshots as the role needs it. To be called after the role has run.
   void follow_role(bool has_started, Effects& effects);
+  /// Whether the store has yet to get the state that the replica has installed.
+  bool is_storing_state() const { return snapshots_.is_storing_state(); }
+  /// The nodes that may serve and fetch states.
+  void set_transfer_peers(const PrincipalSet& peers);
   void keep_checkpoint(transfer::KeptState state) { source_.keep(std::move(state)); }
   void encode_transfer(StateWriter& out) const;
 
@@ -60,10 +66,14 @@ class ReplicaRunner : public RoleRunner, public TransferringBackend {
   /// The state covers the slots below this one.
   virtual std::uint64_t slots_covered() const = 0;
   virtual std::optional<transfer::KeptState> current_state() const = 0;
+  virtual bool takes_state() const { return true; }
+  /// Whether no snapshot may need a whole copy of the state.
+  virtual bool writes_only_parts() const { return false; }
   /// Replaces the replica's state. Returns false, and changes nothing, if it is malformed.
   virtual bool install(transfer::FetchedState& state, Effects& effects) = 0;
 
  private:
+  void write_snapshot_parts(Effects& effects);
   void on_fetched(transfer::FetchedState& state, Effects& effects);
   void announce_restored(Effects& effects);
   void offer_restored(Effects& effects);

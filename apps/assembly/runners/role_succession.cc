@@ -5,17 +5,21 @@
 #include <set>
 #include <string>
 
+#include "core/api/recovered_records.h"
+
 namespace parley {
 namespace {
 
 /// The first variables in a log, which follow its program's tag. Nullopt if the log is empty.
-std::optional<ByteView> first_variables(const Recovered& log) {
+std::optional<Bytes> first_variables(const Recovered& log) {
   if (!log.snapshot_chunks.empty()) return log.snapshot_chunks.front();
-  if (log.records.empty()) return std::nullopt;
-  Reader in{log.records.front().bytes};
+  RecoveredRecords records{log};
+  const std::optional<RecordStream::Record> first = records.next();
+  if (!first) return std::nullopt;
+  Reader in{first->bytes};
   const LogItem item = read_log_item(in);
   const auto* const state = std::get_if<VolatileState>(&item);
-  return state == nullptr ? ByteView{} : state->variables;
+  return state == nullptr ? Bytes{} : to_bytes(state->variables);
 }
 
 /// Identifies a binding in terms that two programs share.
@@ -60,7 +64,7 @@ const RoleSuccession::Predecessor& RoleSuccession::writer_of(ByteView stored) co
 
 std::optional<RoleMachine> RoleSuccession::replay(const Start& start, const RoleMachine& present,
                                                   Effects& effects) const {
-  const std::optional<ByteView> stored = first_variables(start.recovered);
+  const std::optional<Bytes> stored = first_variables(start.recovered);
   if (!stored || text_of(*stored).starts_with(text_of(present.tag_))) return std::nullopt;
   RoleMachine earlier = writer_of(*stored).unstarted;
   earlier.attach(present.component_);

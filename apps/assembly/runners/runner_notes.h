@@ -49,9 +49,39 @@ inline constexpr NoteDeclaration parts_dropped{
     "object_role_parts_dropped",
     "The parts of a statement exceeded their bound or failed their checksum.", "issuer"};
 
+inline constexpr NoteDeclaration members_changed{
+    "object_role_members_changed", "This node's log names other members.", "epoch members"};
+inline constexpr NoteDeclaration members_refused{
+    "object_role_members_refused",
+    "A change of members was outdated, affected several members, or overlapped another.", "epoch"};
+
+// A log backend has broken a precondition of core/api/log_backend.h.
+inline constexpr NoteDeclaration log_wrong_append{
+    "log_wrong_append", "The backend appended as a leader, or with a term below the last one.",
+    "term committed last"};
+inline constexpr NoteDeclaration log_wrong_truncate{
+    "log_wrong_truncate", "The backend truncated as a leader, or removed a committed entry.",
+    "index committed last"};
+inline constexpr NoteDeclaration log_wrong_save{
+    "log_wrong_save", "The backend saved more than 64 KiB.", "size committed last"};
+inline constexpr NoteDeclaration log_wrong_send{
+    "log_wrong_send", "The backend sent to itself, to an unknown node, or more than 32 MiB.",
+    "to committed last"};
+inline constexpr NoteDeclaration log_wrong_commit{
+    "log_wrong_commit", "The backend committed an entry that it does not have.",
+    "index committed last"};
+inline constexpr NoteDeclaration log_wrong_lead{
+    "log_wrong_lead", "The backend led in a term that is not above that of its last entry.",
+    "term committed last"};
+
+inline constexpr const NoteDeclaration* broken_log_rules[] = {
+    &log_wrong_append, &log_wrong_truncate, &log_wrong_save,
+    &log_wrong_send,   &log_wrong_commit,   &log_wrong_lead,
+};
+
 inline constexpr const NoteDeclaration* crash_tolerant[] = {
-    &watch_started,       &campaign,      &stalled,    &queue_full, &statement_split,
-    &statement_too_large, &parts_dropped, &read_round,
+    &watch_started, &campaign, &stalled, &queue_full, &statement_split,
+    &statement_too_large, &parts_dropped, &read_round, &members_changed, &members_refused,
 };
 
 inline constexpr NoteDeclaration view{"byzantine_view", "The role reported a new view.",

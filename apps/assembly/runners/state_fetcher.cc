@@ -19,10 +19,12 @@ constexpr std::uint32_t patience_ticks_max = 64;
 
 }  // namespace
 
-std::optional<Bytes> FetchedState::restore(Object& object) {
+std::optional<Bytes> FetchedState::restore(Object& object, const std::function<void(std::uint64_t)>& on_read) {
   SharedBytes current;
+  std::uint64_t read = 0;
   const NextPart next = [&]() -> ByteView {
     if (chunks.empty()) return {};
+    if (on_read) on_read(read += current.size());
     current = std::move(chunks.front());
     chunks.pop_front();
     return current;

@@ -5,6 +5,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <map>
 
 #include "apps/assembly/runners/state_transfer.h"
@@ -19,8 +20,9 @@ struct FetchedState {
   std::deque<SharedBytes> chunks{};
 
   /// Restores the object, frees the chunks and returns the head. Nullopt, and no change of the
-  /// object, if the state is malformed.
-  std::optional<Bytes> restore(Object& object);
+  /// object, if the state is malformed. `on_read` is told how many bytes the object has taken.
+  std::optional<Bytes> restore(Object& object,
+                               const std::function<void(std::uint64_t)>& on_read = nullptr);
 };
 
 class StateFetcher {
@@ -29,6 +31,7 @@ class StateFetcher {
   StateFetcher(PrincipalSet sources, std::size_t needed, HashFunction hash)
       : sources_(std::move(sources)), needed_(needed), hash_(hash) {}
 
+  void set_sources(PrincipalSet sources) { sources_ = std::move(sources); }
   /// Looks for a state that covers the slots below `slot`. A download that has begun continues.
   void want(std::uint64_t slot, Effects& effects);
   /// Gives up the search and the download.

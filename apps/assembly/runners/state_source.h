@@ -33,6 +33,7 @@ class StateSource {
   StateSource(PrincipalSet fetchers, HashFunction hash)
       : fetchers_(std::move(fetchers)), hash_(hash) {}
 
+  void set_fetchers(PrincipalSet fetchers) { fetchers_ = std::move(fetchers); }
   /// Keeps the checkpoint in place of the oldest one.
   void keep(KeptState checkpoint);
   /// Precondition: is_for_source(input).

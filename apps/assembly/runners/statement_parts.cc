@@ -25,12 +25,27 @@ PublicationId id_of_part(PublicationId whole, std::uint64_t index) {
   return PublicationId{sum.value() | std::uint64_t{1} << 63};
 }
 
+StatementPart first_part(PublicationId id, StatementType type, ByteView record) {
+  return {.publication = id.value,
+          .checksum = fingerprint(record),
+          .record_type = type.value,
+          .count = (record.size() + StatementPart::size_max - 1) / StatementPart::size_max};
+}
+
+SharedBytes encode_part_of(ByteView record, StatementPart part) {
+  const ByteView rest = record.subspan(part.index * StatementPart::size_max);
+  part.bytes = SharedBytes{rest.first(std::min(rest.size(), StatementPart::size_max))};
+  return encode(part);
+}
+
 }  // namespace
 
 bool StatementParts::is_replaced(const Effect& effect) const {
   if (const auto* ended = std::get_if<Progress>(&effect)) {
     return outgoing_.contains(ended->id);
   }
+  if (const auto* once = std::get_if<Send>(&effect))
+    return once->record.size() + frame_overhead_max > frame_bytes;
   const auto* whole = std::get_if<Publish>(&effect);
   return whole != nullptr && whole->record.size() + frame_overhead_max > frame_bytes &&
          whole->auditors.empty() && whole->certificates.empty();
@@ -48,6 +63,8 @@ void StatementParts::split(Effects& effects, std::size_t first, const PrincipalS
       effects.push_back(std::move(effect));
     } else if (const auto* whole = std::get_if<Publish>(&effect)) {
       publish_parts(*whole, maybe_older, effects);
+    } else if (const auto* once = std::get_if<Send>(&effect)) {
+      send_parts(*once, effects);
     } else {
       const auto ended = outgoing_.extract(std::get<Progress>(effect).id);
       for (std::uint64_t index = 0; index < ended.mapped().parts.size(); ++index) {
@@ -58,16 +75,19 @@ void StatementParts::split(Effects& effects, std::size_t first, const PrincipalS
   }
 }
 
+void StatementParts::send_parts(const Send& whole, Effects& effects) {
+  effects.push_back(Note{&runner_notes::statement_split, {whole.type.value, whole.record.size()}});
+  StatementPart part = first_part({}, whole.type, whole.record);
+  for (; part.index < part.count; ++part.index)
+    effects.push_back(Send{whole.to, StatementPart::type, encode_part_of(whole.record, part)});
+}
+
 void StatementParts::publish_parts(const Publish& whole, const PrincipalSet& maybe_older,
                                    Effects& effects) {
   const PrincipalSet recipients = whole.verifiers - PrincipalSet{self_};
   if (recipients.empty()) return;
-  ByteView rest = whole.record;
-  StatementPart part{
-      .publication = whole.id.value,
-      .checksum = fingerprint(rest),
-      .record_type = whole.type.value,
-      .count = (rest.size() + StatementPart::size_max - 1) / StatementPart::size_max};
+  const ByteView rest = whole.record;
+  StatementPart part = first_part(whole.id, whole.type, rest);
   if (part.count > held_parts_max) {
     return effects.push_back(
         Note{&runner_notes::statement_too_large, {whole.type.value, rest.size()}});
@@ -80,13 +100,11 @@ void StatementParts::publish_parts(const Publish& whole, const PrincipalSet& may
   Outgoing& outgoing = outgoing_[whole.id] = Outgoing{.until_progress = whole.until_progress};
   recipients.for_each([&](PrincipalId to) { outgoing.owed[to] = {repetition_pause_min}; });
   for (; part.index < part.count; ++part.index) {
-    part.bytes = SharedBytes{rest.first(std::min(rest.size(), StatementPart::size_max))};
-    rest = rest.subspan(part.bytes.size());
     effects.push_back(Publish{.id = id_of_part(whole.id, part.index),
                               .verifiers = whole.verifiers - unsplit.verifiers,
                               .auditors = {},
                               .type = StatementPart::type,
-                              .record = outgoing.parts.emplace_back(parley::encode(part)),
+                              .record = outgoing.parts.emplace_back(encode_part_of(rest, part)),
                               .durable = whole.durable});
   }
 }

@@ -5,7 +5,8 @@
 //
 // The recipient collects the parts in memory, so the issuer also repeats them slowly until it has a
 // receipt for the whole. Only a crash of both loses an incomplete statement. A statement with
-// auditors or certificates is never split, because its evidence covers one frame.
+// auditors or certificates is never split, because its evidence covers one frame. The parts of a
+// Send are sent once.
 #pragma once
 
 #include <map>
@@ -58,7 +59,7 @@ class StatementParts {
 
   explicit StatementParts(PrincipalId self) : self_(self) {}
 
-  /// Replaces the oversized publications among the effects from `first` on, and their Progress.
+  /// Replaces the oversized statements among the effects from `first` on, and their Progress.
   /// Release 0.2.0 takes no parts, so `maybe_older` get the whole if any frame can hold it. Their
   /// parts follow if they turn out to send heartbeats.
   void split(Effects& effects, std::size_t first, const PrincipalSet& maybe_older);
@@ -89,6 +90,7 @@ class StatementParts {
   };
 
   bool is_replaced(const Effect& effect) const;
+  static void send_parts(const Send& whole, Effects& effects);
   void publish_parts(const Publish& whole, const PrincipalSet& maybe_older, Effects& effects);
   /// Returns whether it had to drop a statement.
   static bool make_room(OfIssuer& statements);

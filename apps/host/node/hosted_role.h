@@ -12,7 +12,7 @@ namespace parley {
 inline const RoleMachine* role_machine_of(const Machine* machine) {
   if (const auto* program = dynamic_cast<const RoleMachine*>(machine)) return program;
   const auto* backend = dynamic_cast<const RoleRunner*>(backend_in(machine));
-  return backend == nullptr ? nullptr : &backend->role_machine();
+  return backend == nullptr ? nullptr : backend->role_machine();
 }
 
 }  // namespace parley

@@ -22,7 +22,8 @@ const Role* role_in(const Machine* machine) {
   const auto* engine = dynamic_cast<const ObjectEngine*>(machine);
   if (engine == nullptr) return nullptr;
   const auto* backend = dynamic_cast<const RoleRunner*>(&engine->backend());
-  return backend == nullptr ? nullptr : &backend->role();
+  const RoleMachine* const role = backend == nullptr ? nullptr : backend->role_machine();
+  return role == nullptr ? nullptr : &role->role();
 }
 
 RoleEngines recording_engines(std::set<std::string> instances) {

@@ -205,9 +205,10 @@ Result<SalvagedState> salvage_state(const SalvageRequest& request, const Tables&
   StoreCopy copy;
   if (Status opened = open_copy(factory, object.store.config, store, request.file, copy); !opened)
     return opened.error();
-  // A backend that streams its recovery is expected to keep a LogReplica, which salvage_log checks.
+  // A backend that declares this is expected to keep a LogReplica, which salvage_log checks.
   const bool is_streamed =
-      source.is_former || (!has_registers && tables.instance(instance)->streams_recovery);
+      source.is_former || (!has_registers && (tables.backend_guarantees(object) &
+                                              PARLEY_GUARANTEE_STREAMS_RECOVERY) != 0);
   Result<Recovered> stored =
       is_streamed ? copy.store->recover_as_stream(instance) : copy.store->recover(instance);
   if (!stored) return stored.error();
@@ -226,7 +227,7 @@ Result<SalvagedState> salvage_state(const SalvageRequest& request, const Tables&
   if (is_streamed) return salvage_log(log, initial, request.committed_only);
   const Result<PrincipalId> owner = owner_of_directory(request.directory, tables, object);
   if (!owner) return owner.error();
-  return salvage_by_backend(log, *tables.instance(instance), *owner);
+  return salvage_by_backend(log, *tables.instance(instance), *owner, request.committed_only);
 }
 
 /// Around a handover, the instance with the object's name may not hold its latest state.

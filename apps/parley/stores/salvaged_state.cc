@@ -7,6 +7,7 @@
 #include "apps/service/partitions/session_partitions.h"
 #include "apps/text/quantity.h"
 #include "core/api/replica_status.h"
+#include "core/api/salvage.h"
 #include "core/kernel/tables.h"
 #include "core/objects/engine.h"
 #include "core/objects/session_object.h"
@@ -71,6 +72,25 @@ Status check_replayable(const Recovered& log, const Object& initial) {
   return sound ? Status{} : unreadable("the snapshot");
 }
 
+/// `taken`: the last entry of the salvaged state. Its ballot is 0 if that is not known.
+std::vector<std::string> salvage_notes(const LogTip& taken, EntryIndex commit, EntryIndex last) {
+  const bool names_ballot = taken.ballot != 0 || taken.index == 0;
+  std::vector<std::string> notes{
+      fmt::format("It holds the log up to entry {}{}. The node knew {} to be committed.",
+                  taken.index, names_ballot ? fmt::format(", of ballot {}", taken.ballot) : "",
+                  quantity(commit, "entry", "entries"))};
+  if (last == commit) return notes;
+  const std::string entries = last == commit + 1
+                                  ? fmt::format("entry {}", last)
+                                  : fmt::format("entries {} to {}", commit + 1, last);
+  notes.push_back(taken.index < last
+                      ? "It leaves out " + entries + ", which may have been acknowledged."
+                      : "It includes " + entries +
+                            ", which the node did not know to be committed. Such an entry may have "
+                            "been acknowledged, or never committed; --committed-only leaves it out.");
+  return notes;
+}
+
 }  // namespace
 
 /// A node that waits for the repair of its log has an empty record for each lost one.
@@ -96,26 +116,12 @@ Result<SalvagedState> salvage_log(const Recovered& log, const Object& initial,
   const EntryIndex commit = replica.commit();
   const EntryIndex last = replica.log().last();
   if (!committed_only) replica.commit_to(last, effects, [](EntryIndex, const Bytes&) {});
-  SalvagedState salvaged{replica.state().clone(), {}};
-  salvaged.notes.push_back(fmt::format(
-      "It holds the log up to entry {}, of ballot {}. The node knew {} to be committed.",
-      replica.commit(), replica.log().position_at(replica.commit()).time,
-      quantity(commit, "entry", "entries")));
-  if (last == commit) return salvaged;
-  const std::string entries = last == commit + 1
-                                  ? fmt::format("entry {}", last)
-                                  : fmt::format("entries {} to {}", commit + 1, last);
-  salvaged.notes.push_back(
-      committed_only
-          ? "It leaves out " + entries + ", which may have been acknowledged."
-          : "It includes " + entries +
-                ", which the node did not know to be committed. Such an entry may have "
-                "been acknowledged, or never committed; --committed-only leaves it out.");
-  return salvaged;
+  const LogTip taken{replica.log().position_at(replica.commit()).time, replica.commit()};
+  return SalvagedState{replica.state().clone(), salvage_notes(taken, commit, last)};
 }
 
 Result<SalvagedState> salvage_by_backend(const Recovered& log, const InstanceRoute& route,
-                                         PrincipalId node) {
+                                         PrincipalId node, bool committed_only) {
   if (!log.records.empty() && log.records.front().index.value != log.snapshot_index.value + 1)
     return unreadable("the snapshot");
   const std::unique_ptr<Machine> machine = route.create(node, nullptr);
@@ -126,6 +132,12 @@ Result<SalvagedState> salvage_by_backend(const Recovered& log, const InstanceRou
   if (state == nullptr || replica == nullptr)
     return Error{ErrorCode::Configuration,
                  "object " + route.name + ": its backend shows no state on this node"};
+  if (const auto* const whole = dynamic_cast<const SalvageableBackend*>(backend_in(machine.get()))) {
+    const std::uint64_t commit = replica->replica_status().committed;
+    const LogTip tip = whole->log_tip();
+    return SalvagedState{committed_only ? state->clone() : whole->state_at_tip(),
+                         salvage_notes(committed_only ? LogTip{0, commit} : tip, commit, tip.index)};
+  }
   return SalvagedState{
       state->clone(),
       {fmt::format(

@@ -27,9 +27,10 @@ std::optional<LogIndex> cut_at_lost_record(Recovered& log);
 /// sessions. `committed_only`: leave out the entries after the last recorded commit index.
 Result<SalvagedState> salvage_log(const Recovered& log, const Object& initial, bool committed_only);
 
-/// For any other backend with a log: what it knows to be committed when it starts on that node.
+/// For any other backend with a log: its state when it starts on that node. Only a
+/// SalvageableBackend can add the entries that it does not know to be committed.
 Result<SalvagedState> salvage_by_backend(const Recovered& log, const InstanceRoute& route,
-                                         PrincipalId node);
+                                         PrincipalId node, bool committed_only);
 
 /// For a PartitionedObject: the value that the node accepted last for each key.
 Result<SalvagedState> salvage_registers(const Recovered& log, const Object& initial,

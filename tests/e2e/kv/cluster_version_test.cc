@@ -15,7 +15,7 @@ class Version4Test : public KvCluster {
     return line == std::string::npos ? 0 : std::stod(all.substr(all.find("} ", line) + 2, 32));
   }
   bool reaches_version_4(const std::string& node) const {
-    return eventually([&] { return metric(node, "parley_cluster_version") == 6; });
+    return eventually([&] { return metric(node, "parley_cluster_version") == 7; });
   }
 };
 

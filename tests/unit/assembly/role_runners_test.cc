@@ -313,7 +313,7 @@ TEST(CrashTolerantTransferTest, AReplicaThatMissedDiscardedSlotsFetchesTheStateA
   };
   network.crash(late);
   for (int i = 0; i < 200; ++i) ASSERT_TRUE(is_ok(HandCaller{network, leader}.run("add")));
-  EXPECT_LT(runner(leader).role_machine().known_count(), 20U);
+  EXPECT_LT(runner(leader).role_machine()->known_count(), 20U);
   network.repeat_publications(leader);
   EXPECT_LT(network.in_flight(), 10U);
   network.deliver_all();
