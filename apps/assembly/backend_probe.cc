@@ -57,7 +57,7 @@ class ProbeCluster {
   /// Null if the factory creates no machine.
   const Machine* start(PrincipalId self) {
     std::unique_ptr<Machine> machine =
-        backend_.factory.create({.initial = initial_,
+        create_backend(backend_.factory, {.initial = initial_,
                                  .config = backend_.config,
                                  .hash = probe_hash,
                                  .self = self,

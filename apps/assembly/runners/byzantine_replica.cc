@@ -86,8 +86,10 @@ bool ByzantineReplica::Executor::restore(ByteView snapshot) {
 
 ByzantineReplica::ByzantineReplica(std::unique_ptr<Role> role, const BackendSpec& spec,
                                    std::uint64_t snapshot_after)
-    : ReplicaRunner(std::make_unique<RoleConsensus>(RoleSpec{.role = std::move(role), .hash = spec.hash, .snapshot_after = snapshot_after}),
-                    spec, faulty_max(spec.members.size()) + 1),
+    : ReplicaRunner(
+          std::make_unique<RoleConsensus>(RoleSpec{
+              .role = std::move(role), .hash = spec.hash, .snapshot_after = snapshot_after}),
+          spec, faulty_max(spec.members.size()) + 1),
       self_(spec.self),
       clients_(spec.clients),
       ports_{.clock = find_role_port(spec.role_inputs, "clock"),

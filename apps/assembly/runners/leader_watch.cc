@@ -52,7 +52,8 @@ LeaderWatch::Action LeaderWatch::on_tick(const LogState& log, Effects& effects) 
   if (allowance_ > 0) --allowance_;
   for (auto& [id, peer] : peers_) {
     const bool was_prompt = peer.silence++ == 0;
-    if (was_prompt && peer.patience > peer_patience_min_ && round_ % exchange_ticks == 0) --peer.patience;
+    if (was_prompt && peer.patience > peer_patience_min_ && round_ % exchange_ticks == 0)
+      --peer.patience;
   }
   Action action = Action::None;
   if (term_) {
@@ -112,7 +113,8 @@ PrincipalSet LeaderWatch::maybe_older() const {
 
 bool LeaderWatch::on_beat(PrincipalId from, ByteView record, bool is_of_guest) {
   const std::optional<MemberBeat> beat = decode<MemberBeat>(record);
-  if (!beat || from == self_ || (!takes_guests_ && (is_of_guest || !members_.contains(from)))) return false;
+  if (!beat || from == self_ || (!takes_guests_ && (is_of_guest || !members_.contains(from))))
+    return false;
   Peer& peer = peers_.try_emplace(from, Peer{.patience = peer_patience_min_}).first->second;
   peer.is_guest = is_of_guest;
   // No heartbeat was lost, so the peer or its link was slow, and may be as slow again.

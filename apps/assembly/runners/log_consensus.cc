@@ -117,7 +117,8 @@ void LogConsensus::step(const Input& input, Effects& effects) {
                    effects.push_back(next_tick);
                  },
                  [&](const Deliver& deliver) {
-                   if (deliver.type != type_message || deliver.issuer == self_ || is_paused_) return;
+                   if (deliver.type != type_message || deliver.issuer == self_ || is_paused_)
+                     return;
                    known_.insert(deliver.issuer);
                    protocol_->receive(call, deliver.issuer, deliver.record);
                  },
@@ -198,23 +199,23 @@ void LogConsensus::finish_call(Effects& effects) {
 
 void LogConsensus::release(Effects& effects) {
   for (; !held_.empty() && held_.front().write <= durable_writes_; held_.pop_front()) {
-    std::visit(overloaded{
-                   [&](Send& send) { effects.push_back(std::move(send)); },
-                   [&](const Committed& committed) { tell_committed(committed.index, effects); },
-                   [&](const Leadership& now) {
-                     told_term_ = now.term;
-                     const SharedBytes value = written([&](Writer& out) {
-                       if (now.leader) out.varint(now.leader->value);
-                       if (now.term == 0) return;
-                       out.varint(now.term);
-                       out.varint(now.last);
-                     });
-                     effects.push_back(Output{
-                         now.term == 0 ? ObjectRole::output_follows : ObjectRole::output_leads,
-                         value});
-                   },
-               },
-               held_.front().action);
+    std::visit(
+        overloaded{
+            [&](Send& send) { effects.push_back(std::move(send)); },
+            [&](const Committed& committed) { tell_committed(committed.index, effects); },
+            [&](const Leadership& now) {
+              told_term_ = now.term;
+              const SharedBytes value = written([&](Writer& out) {
+                if (now.leader) out.varint(now.leader->value);
+                if (now.term == 0) return;
+                out.varint(now.term);
+                out.varint(now.last);
+              });
+              effects.push_back(Output{
+                  now.term == 0 ? ObjectRole::output_follows : ObjectRole::output_leads, value});
+            },
+        },
+        held_.front().action);
   }
 }
 

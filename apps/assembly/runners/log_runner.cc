@@ -127,7 +127,8 @@ void LogRunner::review_followers() {
   node.set_former_members(watch().former_members());
   set_transfer_peers(node.known_nodes() - PrincipalSet{self_});
   const PrincipalSet replicas = announced_->members | announced_->learners;
-  if (node.leads() && watch().fewest_slots(replicas) < slots_covered() - std::min(slots_covered(), lag_max))
+  if (node.leads() &&
+      watch().fewest_slots(replicas) < slots_covered() - std::min(slots_covered(), lag_max))
     catch_up_until_ = watch().round() + catch_up_rounds;
   const auto retained = watch().round() < catch_up_until_ ? catch_up_log_bytes : applied_log_bytes;
   node.retain(retained(replica_state(), node.stored().image_bytes));

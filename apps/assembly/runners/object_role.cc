@@ -271,7 +271,9 @@ void ObjectRole::on_deliver(const Deliver& deliver, Effects& effects) {
     return serve_reads(effects);
   }
   if (deliver.type == PlannedElection::type_request) {
-    if (leader_ || !watch_->is_member() || !election_.on_request(deliver.issuer, deliver.record, *watch_)) return;
+    if (leader_ || !watch_->is_member() ||
+        !election_.on_request(deliver.issuer, deliver.record, *watch_))
+      return;
     watch_->on_campaign();
     ask(input_lead, {}, effects);
     return;
@@ -335,7 +337,8 @@ std::optional<transfer::KeptState> ObjectRole::current_state() const {
 }
 
 bool ObjectRole::install(transfer::FetchedState& state, Effects& effects) {
-  return install_with(state, [](Reader& /*in*/) {}, effects);
+  return install_with(
+      state, [](Reader& /*in*/) {}, effects);
 }
 
 bool ObjectRole::install_with(transfer::FetchedState& state,

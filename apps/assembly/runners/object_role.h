@@ -253,8 +253,8 @@ class ObjectRole : public ReplicaRunner, public DirectBackend, public Observable
   AppliedReporter reporter_{};
   PlannedElection election_{};
   bool has_latest_rules_ = false;  ///< Those of cluster version 7.
-  bool is_legacy_ = false;  ///< See act_as_earlier_release.
-  bool starting_ = false;   ///< Whatever the role tells may be of an earlier life.
+  bool is_legacy_ = false;         ///< See act_as_earlier_release.
+  bool starting_ = false;          ///< Whatever the role tells may be of an earlier life.
   bool calls_timer_runs_ = false;
 };
 

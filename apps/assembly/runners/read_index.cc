@@ -12,7 +12,8 @@ bool AppliedReporter::step(const Input& input, std::uint64_t slots, Effects& eff
   const auto* const deliver = std::get_if<Deliver>(&input);
   if (pending_) {
     start_ = std::get<Drawn>(input).value + 1;
-  } else if (deliver != nullptr && (deliver->type == AppliedQuery::type || deliver->type == AppliedQuery::type_with_promise)) {
+  } else if (deliver != nullptr && (deliver->type == AppliedQuery::type ||
+                                    deliver->type == AppliedQuery::type_with_promise)) {
     const std::optional<AppliedQuery> query = decode<AppliedQuery>(deliver->record);
     if (query) pending_.emplace(deliver->issuer, *query);
     if (query && deliver->type == AppliedQuery::type_with_promise) promise(query->first_slot);
@@ -120,7 +121,9 @@ void ReadIndex::encode(StateWriter& out) const {
       out.bytes(read.method);
     }
   }
-  for (const bool flag : {wants_promises_, round_has_promises_, has_promises_, has_aged_, has_timed_out_, has_refused_}) out.flag(flag);
+  for (const bool flag : {wants_promises_, round_has_promises_, has_promises_, has_aged_,
+                          has_timed_out_, has_refused_})
+    out.flag(flag);
 }
 
 }  // namespace parley

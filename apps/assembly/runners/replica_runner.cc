@@ -16,7 +16,8 @@ constexpr std::uint32_t cluster_version_current_runners = 6;
 
 }  // namespace
 
-ReplicaRunner::ReplicaRunner(std::unique_ptr<Consensus> consensus, const BackendSpec& spec, std::size_t attestations)
+ReplicaRunner::ReplicaRunner(std::unique_ptr<Consensus> consensus, const BackendSpec& spec,
+                             std::size_t attestations)
     : RoleRunner(std::move(consensus)),
       behind_(find_role_port(spec.role_outputs, "behind")),
       restored_(find_role_port(spec.role_inputs, "restored")),

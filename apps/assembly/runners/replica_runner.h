@@ -29,7 +29,8 @@ class ReplicaRunner : public RoleRunner, public TransferringBackend {
   };
 
   /// `attestations`: how many other members must attest a state.
-  ReplicaRunner(std::unique_ptr<Consensus> consensus, const BackendSpec& spec, std::size_t attestations);
+  ReplicaRunner(std::unique_ptr<Consensus> consensus, const BackendSpec& spec,
+                std::size_t attestations);
 
   /// Whether all members know the records and messages that came after release 0.3.0.
   bool are_members_current() const;

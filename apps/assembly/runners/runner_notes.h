@@ -80,7 +80,7 @@ inline constexpr const NoteDeclaration* broken_log_rules[] = {
 };
 
 inline constexpr const NoteDeclaration* crash_tolerant[] = {
-    &watch_started, &campaign, &stalled, &queue_full, &statement_split,
+    &watch_started,       &campaign,      &stalled,    &queue_full,      &statement_split,
     &statement_too_large, &parts_dropped, &read_round, &members_changed, &members_refused,
 };
 

@@ -19,7 +19,8 @@ constexpr std::uint32_t patience_ticks_max = 64;
 
 }  // namespace
 
-std::optional<Bytes> FetchedState::restore(Object& object, const std::function<void(std::uint64_t)>& on_read) {
+std::optional<Bytes> FetchedState::restore(Object& object,
+                                           const std::function<void(std::uint64_t)>& on_read) {
   SharedBytes current;
   std::uint64_t read = 0;
   const NextPart next = [&]() -> ByteView {

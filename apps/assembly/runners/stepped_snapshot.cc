@@ -94,11 +94,13 @@ Bytes image_of_parts(ByteView snapshot, const std::vector<ByteView>& parts) {
 }  // namespace
 
 std::optional<Recovered> SteppedSnapshot::assemble(const Recovered& log) {
-  if (std::ranges::none_of(log.records, is_snapshot_part, &Recovered::Record::bytes)) return std::nullopt;
+  if (std::ranges::none_of(log.records, is_snapshot_part, &Recovered::Record::bytes))
+    return std::nullopt;
   Recovered whole{.snapshot_index = log.snapshot_index};
   std::vector<ByteView> parts;
   for (const Recovered::Record& record : log.records) {
-    whole.records.push_back({record.index, is_snapshot_part(record.bytes) ? Bytes{} : record.bytes});
+    whole.records.push_back(
+        {record.index, is_snapshot_part(record.bytes) ? Bytes{} : record.bytes});
     if (const ByteView part = part_of_snapshot(record.bytes, log); !part.empty())
       parts.push_back(part);
   }
@@ -168,7 +170,8 @@ void SteppedSnapshot::review(const Consensus& consensus, Effects& effects) {
 /// discarded.
 void SteppedSnapshot::on_order(const Submit& submit, const Consensus& consensus, Effects& effects) {
   const CompactionOrder order = decode<CompactionOrder>(submit.value).value_or(CompactionOrder{});
-  CompactionStatus status{.snapshot = consensus.stored().image_bytes, .log = consensus.stored().log_bytes};
+  CompactionStatus status{.snapshot = consensus.stored().image_bytes,
+                          .log = consensus.stored().log_bytes};
   if (image_) {
     status.written = image_->written;
     image_->ordered = std::max(image_->ordered, image_->written + order.bytes);
@@ -208,7 +211,8 @@ void SteppedSnapshot::on_timer(Consensus& consensus, ByteView head, const Object
     is_ordered_ = false;
   }
   Image& image = *image_;
-  for (bool is_due = true; is_due && !image.is_complete(); is_due = is_hurried || is_behind(consensus)) {
+  for (bool is_due = true; is_due && !image.is_complete();
+       is_due = is_hurried || is_behind(consensus)) {
     const SharedBytes part = image.next_part();
     image.written += part.size();
     append(consensus, image.index, part, effects);
@@ -258,7 +262,8 @@ void SteppedSnapshot::finish(Consensus& consensus, const Image& image, Effects& 
       out.u64(size);
   });
   const Consensus::Stored stored = consensus.stored();
-  consensus.set_stored({stored.last_record, stored.log_bytes - image.replaced_bytes, image.written});
+  consensus.set_stored(
+      {stored.last_record, stored.log_bytes - image.replaced_bytes, image.written});
   const WriteMode mode = is_awaited() ? WriteMode::Blocking : mode_;
   effects.push_back(Note{&program_notes::compacted, {image.index.value, image.written}});
   effects.push_back(Persist{Snapshot{image.index, {SharedBytes{consensus.tag(), sizes}}}, mode});

@@ -49,9 +49,8 @@ ByteView StoredLog::proposal_in(ByteView entry) {
 }
 
 LogPlace StoredLog::place_at(EntryIndex index) const {
-  const auto later = std::ranges::find_if(members_, [&](const auto& each) {
-    return each.first > index;
-  });
+  const auto later =
+      std::ranges::find_if(members_, [&](const auto& each) { return each.first > index; });
   PARLEY_ASSERT(later != members_.begin());
   return {index, entries_.time_at(index), std::prev(later)->second};
 }

@@ -115,7 +115,7 @@ std::string try_backend(const Trial& trial) {
   const TrialObject initial;
   announce_stage("creating a machine");
   const auto machine =
-      trial.build.factory<BackendFactory>().create({.initial = initial,
+      create_backend(trial.build.factory<BackendFactory>(), {.initial = initial,
                                                     .config = trial.build.config,
                                                     .hash = &sha256,
                                                     .self = self,

@@ -358,7 +358,7 @@ Findings check_backend(const Plugin& plugin, const SuiteObserver* observer) {
   const Config config = default_config(*plugin.descriptor);
   const Cell initial;
   const MakeMember make = [&](PrincipalId self) {
-    return factory.create({.initial = initial,
+    return create_backend(factory, {.initial = initial,
                            .config = config,
                            .hash = stand_in_hash,
                            .self = self,

@@ -68,7 +68,7 @@ Findings check_byzantine_backend(const Plugin& plugin, const SuiteObserver* obse
   PrincipalSet replicas;
   for (std::uint32_t i = 0; i < replicas_count; ++i) replicas.insert(PrincipalId{i});
   const MakeMember make = [&](PrincipalId self) {
-    return factory.create({.initial = initial,
+    return create_backend(factory, {.initial = initial,
                            .config = config,
                            .hash = stand_in_hash,
                            .self = self,

@@ -83,11 +83,12 @@ std::vector<std::string> salvage_notes(const LogTip& taken, EntryIndex commit, E
   const std::string entries = last == commit + 1
                                   ? fmt::format("entry {}", last)
                                   : fmt::format("entries {} to {}", commit + 1, last);
-  notes.push_back(taken.index < last
-                      ? "It leaves out " + entries + ", which may have been acknowledged."
-                      : "It includes " + entries +
-                            ", which the node did not know to be committed. Such an entry may have "
-                            "been acknowledged, or never committed; --committed-only leaves it out.");
+  notes.push_back(
+      taken.index < last
+          ? "It leaves out " + entries + ", which may have been acknowledged."
+          : "It includes " + entries +
+                ", which the node did not know to be committed. Such an entry may have "
+                "been acknowledged, or never committed; --committed-only leaves it out.");
   return notes;
 }
 
@@ -132,11 +133,13 @@ Result<SalvagedState> salvage_by_backend(const Recovered& log, const InstanceRou
   if (state == nullptr || replica == nullptr)
     return Error{ErrorCode::Configuration,
                  "object " + route.name + ": its backend shows no state on this node"};
-  if (const auto* const whole = dynamic_cast<const SalvageableBackend*>(backend_in(machine.get()))) {
+  if (const auto* const whole =
+          dynamic_cast<const SalvageableBackend*>(backend_in(machine.get()))) {
     const std::uint64_t commit = replica->replica_status().committed;
     const LogTip tip = whole->log_tip();
-    return SalvagedState{committed_only ? state->clone() : whole->state_at_tip(),
-                         salvage_notes(committed_only ? LogTip{0, commit} : tip, commit, tip.index)};
+    return SalvagedState{
+        committed_only ? state->clone() : whole->state_at_tip(),
+        salvage_notes(committed_only ? LogTip{0, commit} : tip, commit, tip.index)};
   }
   return SalvagedState{
       state->clone(),

@@ -56,7 +56,7 @@ bool has_c_template(const std::string& kind) {
 /// "object/name.cc.in" becomes "counter.cc".
 std::string output_name(const EmbeddedFile& file, const PluginTemplate& request) {
   std::string name = fs::path(file.path).filename().replace_extension().string();
-  return name.starts_with("name.") ? request.name + name.substr(4) : name;
+  return name.starts_with("name") ? request.name + name.substr(4) : name;
 }
 
 /// The name and content of each file. A C plugin gets its own copy of the header, so that it builds

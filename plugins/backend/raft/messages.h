@@ -53,9 +53,9 @@ struct AppendEntry {
   std::uint64_t entry_term = 0;  ///< 0 if there is no entry. Its bytes are the rest of the message.
 
   static void fields(auto& message, auto&& field) {
-    for (auto* number : {&message.term, &message.attempt, &message.previous_index,
-                         &message.previous_term, &message.committed, &message.compacted,
-                         &message.entry_term})
+    for (auto* number :
+         {&message.term, &message.attempt, &message.previous_index, &message.previous_term,
+          &message.committed, &message.compacted, &message.entry_term})
       field(*number, as_counter);
   }
   bool is_sound() const {

@@ -19,16 +19,16 @@ constexpr parley_field fields[] = {
      "snapshot if that is larger. Four times as much stays in memory for followers that lag."},
 };
 
-constexpr PluginDescription description = with_notes(
-    with_fields({.kind = PARLEY_KIND_BACKEND,
-                 .name = "raft",
-                 .version = PARLEY_VERSION,
-                 .maturity = PARLEY_MATURITY_BETA,
-                 .fault_model = PARLEY_FAULT_MODEL_CRASH,
-                 .guarantees = log_backend_guarantees | PARLEY_GUARANTEE_RECONFIGURES,
-                 .summary = "Raft with pre-vote and changes of members."},
-                fields),
-    notes::all);
+constexpr PluginDescription description =
+    with_notes(with_fields({.kind = PARLEY_KIND_BACKEND,
+                            .name = "raft",
+                            .version = PARLEY_VERSION,
+                            .maturity = PARLEY_MATURITY_BETA,
+                            .fault_model = PARLEY_FAULT_MODEL_CRASH,
+                            .guarantees = log_backend_guarantees | PARLEY_GUARANTEE_RECONFIGURES,
+                            .summary = "Raft with pre-vote and changes of members."},
+                           fields),
+               notes::all);
 
 }  // namespace
 }  // namespace parley::raft

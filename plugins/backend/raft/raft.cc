@@ -90,7 +90,8 @@ void Raft::on(LogHost& log, PrincipalId from, const RequestVote& request) {
     voted_for_ = {from};
     save(log);
   }
-  log.send(from, bytes_of(Vote{is_granted ? request.term : term_, request.is_pre_vote, is_granted}));
+  log.send(from,
+           bytes_of(Vote{is_granted ? request.term : term_, request.is_pre_vote, is_granted}));
 }
 
 void Raft::on(LogHost& log, PrincipalId from, const Vote& vote) {
