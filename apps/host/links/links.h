@@ -91,6 +91,9 @@ struct LinkPatience {
   Duration silence = 2500ms;
   Duration rest_min = 20ms;  ///< After the first attempt that failed, then twice as long,
   Duration rest_max = 2s;    ///< up to this.
+  /// The same bound while nobody accepts the connection. A peer that starts without its data must
+  /// hear from this node before it founds a cluster (core/kernel/recovery/object_history.h).
+  Duration absent_rest_max() const { return rest_max / 5; }
 
   /// A keepalive is sent after this long without an acknowledgement.
   Duration keepalive() const { return silence * 3 / 10; }

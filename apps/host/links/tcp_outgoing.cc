@@ -278,6 +278,8 @@ void OutgoingLink::refuse(const std::string& why) {
 /// not redial in step. There is none after a timeout, nor before the peer's next address.
 void OutgoingLink::retry(const std::string& why, bool timed_out) {
   const std::size_t addresses_count = lookup_.addresses().size();
+  const Duration rest_max = state_ <= State::Connecting ? context_.patience.absent_rest_max()
+                                                        : context_.patience.rest_max;
   if (state_ == State::Linked) {
     // The message in the middle of which the link broke is lost, and what was
     // queued behind it is old by the time there is a new one.
@@ -304,7 +306,7 @@ void OutgoingLink::retry(const std::string& why, bool timed_out) {
   if (timed_out || addresses_tried_ > 0) return timer_.start_after({});
   const Duration least = context_.patience.rest_min;
   const Duration most =
-      std::min(least * (std::int64_t{1} << std::min(attempts_++, 10u)), context_.patience.rest_max);
+      std::min(least * (std::int64_t{1} << std::min(attempts_++, 10u)), std::max(least, rest_max));
   timer_.start_after(Duration{jitter_.between(least.count() / 2, most.count())});
 }
 

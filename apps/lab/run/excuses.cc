@@ -55,18 +55,24 @@ bool votes_unnoticed(const RunContext& run, PrincipalId node, const DiskLoss& lo
          ((members | entry.clients) & loss.witnesses & loss.in_reach).empty();
 }
 
-/// Whether the node has taken the damage to a synced append for a torn write. Under a backend that
-/// cannot recover, it also does so once all members have answered. That is wrong only if the member
-/// that has acted on the append has lost its data too.
+/// Whether the node has taken the damage to a synced append for a torn write, while a peer that
+/// may hold the append has failed too. With all peers intact and in reach, nothing may be lost.
 bool has_dismissed_synced_append(const RunContext& run, PrincipalId node, const DiskLoss& loss,
                                  const InstanceRoute& object) {
   const Node* const kernel = run.world.kernel(node);
-  if (loss.found != DataLoss::LastAppend || loss.redundancy != Redundancy::Exceeded ||
-      kernel == nullptr || kernel->recovery_guard() == nullptr)
+  if (loss.found != DataLoss::LastAppend || kernel == nullptr ||
+      kernel->recovery_guard() == nullptr)
     return false;
-  return kernel->recovery_guard()->has_dismissed_torn_append() ||
-         (object.on_data_loss == OnDataLoss::Refuse && loss.witnesses.empty() &&
-          run.storage.ever_damaged().size() > 1 && run.votes(node, object.id));
+  const PrincipalSet peers = kernel->membership(object.id) == nullptr
+                                 ? PrincipalSet{}
+                                 : kernel->membership(object.id)->members - PrincipalSet{node};
+  const bool has_damaged_peer =
+      loss.redundancy == Redundancy::Exceeded && !(run.storage.ever_damaged() & peers).empty();
+  if (kernel->recovery_guard()->has_dismissed_torn_append())
+    return has_damaged_peer || !loss.in_reach.includes(peers);
+  // Under a backend that cannot recover, the node also votes once all members have answered.
+  return has_damaged_peer && object.on_data_loss == OnDataLoss::Refuse && loss.witnesses.empty() &&
+         run.votes(node, object.id);
 }
 
 /// A rebuild needs a majority without its node, and so does the recovery of another member.
@@ -98,12 +104,18 @@ bool has_no_majority_state(const RunContext& run, const InstanceRoute& object) {
 bool forbids_second_store(const RunContext& run) {
   const Deployment& first = run.tables.deployment;
   if (first.founding == Deployment::FoundingRule::Majority) return false;
+  const auto has_data = [&](PrincipalId node) {
+    return !run.storage.losses().contains(node) && !run.storage.is_stray(node) &&
+           knows_cluster(run.nodes.machine(node).directory());
+  };
+  bool all_hear_later_node = true;
   for (PrincipalId node{0}; node.value < first.principals.size(); ++node.value) {
-    if (!run.storage.losses().contains(node) && !run.storage.is_stray(node) &&
-        knows_cluster(run.nodes.machine(node).directory()))
-      return true;
+    if (has_data(node)) return true;
+    const auto loss = run.storage.losses().find(node);
+    all_hear_later_node = all_hear_later_node && loss != run.storage.losses().end() &&
+                          std::ranges::any_of(loss->second.in_reach.members(), has_data);
   }
-  return false;
+  return all_hear_later_node;
 }
 
 std::optional<Excuse> find_excuse(const RunContext& run) {
@@ -124,7 +136,7 @@ std::optional<Excuse> find_excuse(const RunContext& run) {
       if (votes_unnoticed(run, node, loss, object))
         return Excuse{"no node in reach could know of a loss", true};
       if (has_dismissed_synced_append(run, node, loss, object))
-        return Excuse{"a synced append was damaged before its sync mark was durable", true};
+        return Excuse{"a disk broke its last sync, and a second member failed", true};
       if (loss.found == DataLoss::LastAppend && loss.redundancy == Redundancy::Exceeded &&
           ++last_appends >= majority(members))
         return Excuse{"a majority lost a synced append before its sync mark was durable", true};

@@ -13,7 +13,8 @@ struct Excuse {
   bool covers_safety;  ///< Otherwise the store may stop, but must still be right.
 };
 
-/// Whether the first file lets only all founders found a store, and one of them still has its data.
+/// Whether the first file lets only all founders found a store, and a node with data can stop
+/// them: one of the founders, or a later node that reaches them all.
 bool forbids_second_store(const RunContext& run);
 
 /// Nullopt: everything is expected.

@@ -175,9 +175,13 @@ class Run final : private ClusterObserver {
     if (setting_.listener != nullptr)
       setting_.listener->on_step(node, world_.now(), input, chosen, output);
     const auto loss = storage_.losses().find(node);
-    if (loss == storage_.losses().end() || loss->second.redundancy != Redundancy::Exceeded) return;
-    if (std::holds_alternative<Boot>(input))
-      loss->second.in_reach = loss->second.witnesses | storage_.damaged();
+    if (loss == storage_.losses().end()) return;
+    const bool looks_torn = loss->second.found == DataLoss::LastAppend;
+    if (!looks_torn && loss->second.redundancy != Redundancy::Exceeded) return;
+    if (std::holds_alternative<Boot>(input)) {
+      loss->second.in_reach =
+          (looks_torn ? cluster_.running() : loss->second.witnesses) | storage_.damaged();
+    }
     review_witnesses(run_, cluster_.setting().world.network);
     // Nothing that follows such a loss could be judged.
     if (const auto found = find_excuse(run_); found && found->covers_safety) excuse(*found);

@@ -102,19 +102,12 @@ bool StorageFaults::inject(FaultClass fault, PrincipalId node, Prng& prng) {
   };
   if (fault == FaultClass::RolledBack && std::ranges::any_of(objects, was_alone)) return false;
   Disk disk = after(fault, node, prng);
-  const PrincipalSet witnesses = witnesses_of(node, disk);
-  // The peers of an object that cannot recover must remember every append that they have acted on.
-  const bool is_harmless = disk.loss() == DataLoss::LastAppend && witnesses.empty() &&
-                           tables.deployment.isolates_loss &&
-                           std::ranges::all_of(objects, [](const InstanceRoute* route) {
-                             return route->on_data_loss == OnDataLoss::Refuse;
-                           });
-  if (disk.loss() != DataLoss::Unbounded && !is_harmless &&
-      witnesses.members() != peers_of(tables, node)) {
-    if (disk.loss() == DataLoss::None) return false;
-    // Parley relies on the sync mark here. Only `damage` also strikes before that is durable.
-    disk = world_.disk(node).with_store_as_of(0, DataLoss::Unbounded);
-  }
+  // Without a renewal, the only repair is to put the disk back, which every peer must still expect.
+  const bool only_peers_know =
+      disk.loss() == DataLoss::None ||
+      (disk.loss() == DataLoss::LastAppend && !tables.deployment.isolates_loss &&
+       std::ranges::count(objects, OnDataLoss::Refuse, &InstanceRoute::on_data_loss) > 0);
+  if (only_peers_know && witnesses_of(node, disk).members() != peers_of(tables, node)) return false;
   replace(node, std::move(disk));
   return true;
 }

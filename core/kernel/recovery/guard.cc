@@ -40,6 +40,7 @@ RecoveryGuard::RecoveryGuard(const Tables& tables, PrincipalId self,
       histories_(std::move(histories)),
       dismisses_torn_appends_(dismisses_torn_appends &&
                               !(histories_ && histories_->has_earlier_rules())) {
+  if (histories_ && dismisses_torn_appends_) histories_->found_patiently();
   for (const InstanceRoute* route : objects) add_object(*route);
 }
 

@@ -34,6 +34,8 @@ class HistoryCheck {
   /// True only to replay a trace of release 0.3.0, or to simulate its faults.
   virtual bool has_earlier_rules() const = 0;
 
+  /// Traces of 0.4.0 and earlier were recorded without the two waits of a founding by all.
+  virtual void found_patiently() = 0;
   /// `token` is random and names this start. `stored` is the last result of `durable_state`.
   virtual void start(std::uint64_t token, ByteView stored, std::span<const ObjectView> objects) = 0;
   /// Whether the guard may act on the announcement. A node of another history must neither be

@@ -148,7 +148,8 @@ void HistoryExchange::add_objects(std::span<const ObjectView> objects, bool is_r
                                .initial = route.membership->members,
                                .bystanders = bystanders_of(*tables_, route),
                                .recovers = route.on_data_loss == OnDataLoss::Recover,
-                               .may_be_emptied = may_be_emptied},
+                               .may_be_emptied = may_be_emptied,
+                               .is_patient = is_patient_ && founding == Founding::ByAll},
         stored_.contains(route.id) ? stored_.at(route.id) : implied);
     // Empty nodes may have decided the handover, and then its revision records no history.
     const bool is_source =
@@ -329,7 +330,11 @@ void HistoryExchange::send_reports(PrincipalSet awaited, Effects& effects) {
   });
   own_.wants_answer = false;
   to_ask_ = to_answer_ = {};
-  if (awaited.empty() || std::exchange(timer_runs_, true)) return;
+  const bool listens = std::ranges::any_of(
+      objects_, [](const auto& each) { return each.second.listens_for_callers(); });
+  if ((awaited.empty() && !listens) || std::exchange(timer_runs_, true)) return;
+  if (listens)
+    return effects.push_back(SetTimer{timer, ObjectHistory::first_tick, ObjectHistory::first_tick});
   const Duration pause = retry_step * std::min(retries_ + 1, retry_steps_max);
   effects.push_back(SetTimer{timer, pause, 2 * pause});
 }

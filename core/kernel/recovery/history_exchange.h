@@ -27,6 +27,7 @@ class HistoryExchange final : public HistoryCheck {
   }
   void encode(StateWriter& out) const override;
   bool has_earlier_rules() const override { return has_earlier_rules_; }
+  void found_patiently() override { is_patient_ = founding_ == Founding::ByAll; }
   void start(std::uint64_t token, ByteView stored, std::span<const ObjectView> objects) override;
   bool admits(PrincipalId peer, const recovery::Announcement& announcement,
               recovery::Finding finding) override;
@@ -76,6 +77,7 @@ class HistoryExchange final : public HistoryCheck {
   PrincipalId self_;
   Founding founding_;
   bool has_earlier_rules_;
+  bool is_patient_ = false;
   std::map<InstanceId, ObjectHistory> objects_;
   std::map<InstanceId, HistoryState> stored_;
   /// Durable. Set once the node has run on after a loss: the objects that it had to give up.

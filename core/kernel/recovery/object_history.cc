@@ -9,6 +9,9 @@ namespace {
 /// A ballot is its round times this number, plus the node that leads it.
 constexpr std::uint64_t ballots_per_round = std::uint64_t{1} << 32;
 constexpr std::uint64_t founder_ticks_max = 4;
+/// Longer than the pause after a refused connection (apps/host/links/links.h).
+constexpr std::uint64_t listening_ticks_min = 5;
+constexpr std::uint64_t promise_ticks_max = 10;
 
 template <class Predicate>
 PrincipalSet reporting(const Surroundings& peers, const Predicate& holds) {
@@ -63,6 +66,20 @@ std::optional<PrincipalId> ObjectHistory::advance(const HistoryCheck::ObjectView
                      !(at_stage(peers, Stage::Empty) & peers.confirming).empty();
   yields_ = is_superseded(peers);
   return witness;
+}
+
+void ObjectHistory::on_timer() {
+  ++idle_ticks_;
+  if (listens_for_callers()) {
+    ++listening_ticks_;
+  } else if (setting_.is_patient && state_.promised != 0) {
+    promised_ticks_ = std::min(promised_ticks_ + 1, promise_ticks_max);
+  }
+}
+
+bool ObjectHistory::listens_for_callers() const {
+  return setting_.is_patient && state_.stage == Stage::Empty &&
+         listening_ticks_ < listening_ticks_min;
 }
 
 /// An empty node that knows of a history remembers that, and reports it, by a `joined` that is not
@@ -191,7 +208,7 @@ std::optional<PrincipalId> ObjectHistory::learn_joined(const Surroundings& peers
 }
 
 bool ObjectHistory::may_agree(const Surroundings& peers) const {
-  if (!peers.settled || state_.stage == Stage::Identified) return false;
+  if (!peers.settled || state_.stage == Stage::Identified || listens_for_callers()) return false;
   const PrincipalSet ahead = reporting(peers, [&](const ObjectReport& each) {
     return each.state.stage > state_.stage || each.epoch > members_->epoch.value;
   });
@@ -238,7 +255,8 @@ void ObjectHistory::lead_ballot(const Surroundings& peers) {
   // The first member begins. Each later round waits longer, so that slow disks can finish one.
   const std::uint64_t round = state_.promised / ballots_per_round;
   const bool is_first = round == 0 && (present & members_->members).members().front() == self;
-  if (is_first || (!leads() && idle_ticks_ > round + 1)) {
+  const std::uint64_t idle_ticks_max = round + 1 + (setting_.is_patient ? listening_ticks_min : 0);
+  if (is_first || (!leads() && idle_ticks_ > idle_ticks_max)) {
     state_.promised = (round + 1) * ballots_per_round + self.value;
   }
   if (!leads()) return;
@@ -250,6 +268,11 @@ void ObjectHistory::lead_ballot(const Surroundings& peers) {
   if (state_.accepted != state_.promised) {
     const PrincipalSet promising = at_ballot(&HistoryState::promised);
     if (!is_quorum(promising | PrincipalSet{self})) return;
+    // A founder without a promise cannot tell this history from one in which it has lost its disk,
+    // and would wait for witnesses. One that has lost data never promises, so the wait is bounded.
+    if (setting_.is_patient && state_.stage == Stage::Empty &&
+        promised_ticks_ < promise_ticks_max && !(promising | PrincipalSet{self}).includes(present))
+      return;
     // Paxos Made Simple §2.2: the latest accepted proposal may have been chosen.
     const HistoryState* latest = &state_;
     promising.for_each([&](PrincipalId peer) {
@@ -287,6 +310,9 @@ void ObjectHistory::encode(StateWriter& out) const {
   out.varint(idle_ticks_);
   out.flag(yields_);
   out.flag(awaits_founders_);
+  if (!setting_.is_patient) return;
+  out.varint(listening_ticks_);
+  out.varint(promised_ticks_);
 }
 
 }  // namespace parley::histories

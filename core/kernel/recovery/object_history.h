@@ -39,7 +39,10 @@ class ObjectHistory {
     bool recovers = false;       ///< The backend can restore lost data.
     /// The directory had no history at all, so the node may be new or may have lost its disk.
     bool may_be_emptied = false;
+    bool is_patient = false;  ///< It listens for callers, and waits for all founders to promise.
   };
+  /// The length of a tick while the node listens for callers.
+  static constexpr Duration first_tick = 100ms;
 
   ObjectHistory(Setting setting, HistoryState state)
       : setting_(std::move(setting)), state_(std::move(state)) {}
@@ -53,7 +56,10 @@ class ObjectHistory {
     setting_.founding = founding;
     needs_all_founders_ = founding != Founding::Forced;
   }
-  void on_timer() { ++idle_ticks_; }
+  void on_timer();
+  /// A node that was added to the cluster later is not in the first file, and is known only once it
+  /// has called. An empty node therefore gives running nodes the time to redial before it founds.
+  bool listens_for_callers() const;
   void encode(StateWriter& out) const;
 
   const HistoryState& state() const { return state_; }
@@ -110,6 +116,8 @@ class ObjectHistory {
   PrincipalSet missing_witnesses_;
   bool is_unknown_ = true;        ///< No peer reports a history.
   std::uint64_t idle_ticks_ = 0;  ///< Since the state last changed.
+  std::uint64_t listening_ticks_ = 0;
+  std::uint64_t promised_ticks_ = 0;  ///< Since the node's first promise in this start.
   bool needs_all_founders_ = setting_.founding == Founding::ByAll;
   bool has_founded_ = false;
   bool yields_ = false;
