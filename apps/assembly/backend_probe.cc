@@ -58,12 +58,12 @@ class ProbeCluster {
   const Machine* start(PrincipalId self) {
     std::unique_ptr<Machine> machine =
         create_backend(backend_.factory, {.initial = initial_,
-                                 .config = backend_.config,
-                                 .hash = probe_hash,
-                                 .self = self,
-                                 .members = backend_.membership.members,
-                                 .role_backend = &serve_object,
-                                 .clients = backend_.clients});
+                                          .config = backend_.config,
+                                          .hash = probe_hash,
+                                          .self = self,
+                                          .members = backend_.membership.members,
+                                          .role_backend = &serve_object,
+                                          .clients = backend_.clients});
     if (machine == nullptr) return nullptr;
     machines_[self] = std::move(machine);
     const Recovered nothing;

@@ -116,12 +116,12 @@ std::string try_backend(const Trial& trial) {
   announce_stage("creating a machine");
   const auto machine =
       create_backend(trial.build.factory<BackendFactory>(), {.initial = initial,
-                                                    .config = trial.build.config,
-                                                    .hash = &sha256,
-                                                    .self = self,
-                                                    .members = members,
-                                                    .role_backend = &serve_object,
-                                                    .clients = trial.request.clients});
+                                                             .config = trial.build.config,
+                                                             .hash = &sha256,
+                                                             .self = self,
+                                                             .members = members,
+                                                             .role_backend = &serve_object,
+                                                             .clients = trial.request.clients});
   if (std::string why = start_machine(machine.get(), self, members); !why.empty()) return why;
   // The node that plans a change runs these probes itself, so they must not crash or hang.
   announce_stage("probing its capabilities");

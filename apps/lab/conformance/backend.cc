@@ -359,11 +359,11 @@ Findings check_backend(const Plugin& plugin, const SuiteObserver* observer) {
   const Cell initial;
   const MakeMember make = [&](PrincipalId self) {
     return create_backend(factory, {.initial = initial,
-                           .config = config,
-                           .hash = stand_in_hash,
-                           .self = self,
-                           .members = {PrincipalId{0}, PrincipalId{1}, PrincipalId{2}},
-                           .role_backend = &serve_object});
+                                    .config = config,
+                                    .hash = stand_in_hash,
+                                    .self = self,
+                                    .members = {PrincipalId{0}, PrincipalId{1}, PrincipalId{2}},
+                                    .role_backend = &serve_object});
   };
   Findings findings{observer};
   begin_rule(findings, rule_creates);

@@ -69,12 +69,12 @@ Findings check_byzantine_backend(const Plugin& plugin, const SuiteObserver* obse
   for (std::uint32_t i = 0; i < replicas_count; ++i) replicas.insert(PrincipalId{i});
   const MakeMember make = [&](PrincipalId self) {
     return create_backend(factory, {.initial = initial,
-                           .config = config,
-                           .hash = stand_in_hash,
-                           .self = self,
-                           .members = replicas,
-                           .role_backend = &serve_object,
-                           .clients = {the_client}});
+                                    .config = config,
+                                    .hash = stand_in_hash,
+                                    .self = self,
+                                    .members = replicas,
+                                    .role_backend = &serve_object,
+                                    .clients = {the_client}});
   };
   Findings findings{observer};
   MachineNetwork network{make, replicas_count + 1};

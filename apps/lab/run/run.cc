@@ -179,8 +179,10 @@ class Run final : private ClusterObserver {
     const bool looks_torn = loss->second.found == DataLoss::LastAppend;
     if (!looks_torn && loss->second.redundancy != Redundancy::Exceeded) return;
     if (std::holds_alternative<Boot>(input)) {
-      loss->second.in_reach =
-          (looks_torn ? cluster_.running() : loss->second.witnesses) | storage_.damaged();
+      loss->second.in_reach = loss->second.witnesses | storage_.damaged();
+      for (const PrincipalId peer : cluster_.running()) {
+        if (looks_torn) loss->second.in_reach.insert(peer);
+      }
     }
     review_witnesses(run_, cluster_.setting().world.network);
     // Nothing that follows such a loss could be judged.
