@@ -65,7 +65,7 @@ foreach(store journal rocksdb)
   parley_add_torture(storage_${store} 600 --rounds 8 --store ${store} ${storage_faults})
 endforeach()
 parley_add_torture(storage_caspaxos 600 --rounds 4 --backend caspaxos ${storage_faults})
-foreach(backend multi_paxos caspaxos chain primary_backup vertical_paxos proved_paxos)
+foreach(backend multi_paxos caspaxos chain primary_backup vertical_paxos proved_paxos raft)
   parley_add_torture(all_killed_${backend} 300 --rounds 8 --backend ${backend} --faults crash_all)
 endforeach()
 

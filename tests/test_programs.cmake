@@ -17,7 +17,7 @@ parley_add_test(unit/api parley_lab)
 parley_add_test(unit/kernel parley_fixtures)
 parley_add_test(unit/objects parley_control)
 parley_add_test(unit/pool parley_lab)
-parley_add_test(unit/assembly parley_fixtures PLUGINS object_kv)
+parley_add_test(unit/assembly parley_fixtures PLUGINS object_kv backend_raft)
 parley_add_test(unit/checkers parley_lab)
 parley_add_test(unit/plugins/kit parley_lab)
 
@@ -89,7 +89,7 @@ parley_add_test(sim/smoke ${simulation} parley_traces
 parley_add_test(sim/reload ${simulation} NEEDS ${plugins} object_table)
 parley_add_test(sim/operator ${simulation} NEEDS ${plugins})
 parley_add_test(sim/node ${simulation} NEEDS ${plugins} object_table
-  backend_multi_paxos_RecoveryTrustsTornLog)
+  backend_multi_paxos_RecoveryTrustsTornLog ${raft_mutants})
 parley_add_test(sim/redis ${simulation} NEEDS ${plugins})
 parley_add_test(sim/multicast ${simulation} PLUGINS program_carrier
   NEEDS program_carrier authenticator_ideal topology_token_ring object_oracle backend_multi_paxos

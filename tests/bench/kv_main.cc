@@ -33,7 +33,7 @@ constexpr const char* usage =
     "systems: etcd redis multi_paxos chain primary_backup vertical_paxos caspaxos\n"
     "         redis_replicated valkey_replicated floor (in the comparisons with peers)\n"
     "         pbft hotstuff (in the parts byzantine and backends)\n"
-    "         proved_paxos multi_paxos.mommie (in backends)\n";
+    "         raft proved_paxos multi_paxos.mommie (in backends)\n";
 
 struct Part {
   const char* name;
@@ -93,6 +93,7 @@ bool known_system(const std::string& name) {
                                               "caspaxos",
                                               "pbft",
                                               "hotstuff",
+                                              "raft",
                                               "proved_paxos",
                                               "multi_paxos.mommie",
                                               "redis_replicated",

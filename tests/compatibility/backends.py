@@ -20,6 +20,7 @@ TOTAL = "Scenarios that work"
 # The scenarios that must work, so that a backend cannot pass by declaring fewer guarantees.
 WORKING_MIN = {
     "multi_paxos": 25,
+    "raft": 25,
     "chain": 25,
     "primary_backup": 25,
     "vertical_paxos": 25,

@@ -43,6 +43,7 @@ class Hosts(Servers):
         self.mechanisms = ["hmac_sha256"]
         self.tables = ""
         self.resp = ""
+        self.deployment = ""
         self.served: list[str] = []
         for index in range(len(self.ports)):
             (self.home(index) / "plugins").mkdir(parents=True)
@@ -52,7 +53,7 @@ class Hosts(Servers):
 
     def write(self, *indexes: int) -> None:
         text = f"""schema = 1
-deployment = {{ name = 'kv', data_dir = 'data' }}
+deployment = {{ name = 'kv', data_dir = 'data'{self.deployment} }}
 keys = {{ directory = '../keys' }}
 plugins = {{ directories = ['plugins'] }}
 resp = {{ object = 'kv', request_timeout = '30s', serve = {self.served}{self.resp} }}

@@ -6,6 +6,7 @@ Usage: losses.py BUILD [ARGUMENTS OF UNITTEST]
 
 import shutil
 import subprocess
+import time
 from pathlib import Path
 
 from hosts import BUILD, ROOT, run_tests, table
@@ -163,6 +164,7 @@ class LossTest(CounterTest):
     def test_the_first_nodes_found_nothing_once_a_later_one_has_called(self) -> None:
         hosts = self.hosts
         hosts.members = [0, 1]
+        hosts.deployment = ", founding = 'all'"
         hosts.begin()
         first_file = (hosts.home(0) / "kv.toml").read_text()
         hosts.members = [0, 1, 2]
@@ -174,11 +176,24 @@ class LossTest(CounterTest):
             hosts.kill(index)
             shutil.rmtree(self.data(index))
             (hosts.home(index) / "kv.toml").write_text(first_file)
-        hosts.start(0)
-        self.await_log(0, "added to it later has called")
+        time.sleep(3)  # The later node's pause between two calls grows to its limit.
+        hosts.start(0, 1)
+        for index in (0, 1):
+            self.await_log(index, "added to it later has called")
+            self.assertEqual(hosts.log(index).count("object kv: history"), 1)
+
+    def test_a_founder_that_reaches_only_one_peer_joins(self) -> None:
+        hosts = self.hosts
+        hosts.deployment = ", founding = 'all'"
+        hosts.write()
+        hosts.parley(0, "keys gen")
+        for index, peer in ((1, 2), (2, 1)):
+            file = hosts.home(index) / "kv.toml"
+            file.write_text(file.read_text().replace(f":{hosts.links[peer]}'", f":{hosts.links[4]}'"))
+        hosts.start(0, 2)
+        self.await_log(0, "has none from r1")
         hosts.start(1)
-        self.await_log(1, "added to it later has called")
-        self.assertEqual(hosts.log(0).count("object kv: history"), 1)
+        self.await_log(1, "object kv: history")
 
     def test_a_recorded_recovery_of_format_20_takes_its_members_back(self) -> None:
         hosts = self.hosts

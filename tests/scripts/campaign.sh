@@ -90,8 +90,8 @@ campaign_operator() {
   return "$status"
 }
 
-# Whole nodes under all workloads, faults and mistakes, while files are applied. A row has its share
-# of the seeds in percent, its first deployment, and those that it applies. Applying the first one
+# Whole nodes under all workloads, faults and mistakes, while files are applied. A row has its
+# runs for each 100 seeds, its first deployment, and those that it applies. Applying the first one
 # again renews the store. The rows get different seeds. A deployment is a file of tests/sim, or one
 # that `parley init` or `parley grow` has written.
 readonly node_rows=(
@@ -103,6 +103,8 @@ readonly node_rows=(
   "17 apply/chain apply/multi_paxos"
   "17 apply/primary_backup apply/chain"
   "17 apply/vertical_paxos apply/primary_backup"
+  "20 apply/raft apply/raft"
+  "5 apply/multi_paxos apply/raft apply/multi_paxos"
   "9 apply/program apply/program"
   "1 apply/pbft apply/pbft"
   "1 apply/hotstuff apply/hotstuff")

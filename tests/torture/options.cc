@@ -117,7 +117,7 @@ bool Options::has(FaultClass one) const {
 
 bool Options::has_collections() const {
   return backend == "multi_paxos" || backend == "chain" || backend == "primary_backup" ||
-         backend == "vertical_paxos" || backend == "proved_paxos";
+         backend == "vertical_paxos" || backend == "proved_paxos" || backend == "raft";
 }
 
 bool Options::needs_network() const {

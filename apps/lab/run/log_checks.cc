@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "apps/assembly/runners/runner_notes.h"
 #include "apps/checkers/refinement/refinement_watch.h"
 #include "apps/lab/run/excuses.h"
 #include "apps/lab/run/workloads.h"
@@ -32,6 +33,7 @@ class LogChecks final : public Workload {
       check_history(node, decided.instance);
       run_.violate(run_.invariants.on_decide(node, decided));
     }
+    for (const NodeOutput::Noted& noted : output.notes) check_log_rule(node, noted.note);
     // The model has no event for a rollback that the node is never told of.
     for (const auto& [damaged, loss] : run_.storage.losses()) {
       if (loss.found == DataLoss::None && loss.redundancy == Redundancy::Exceeded)
@@ -108,6 +110,18 @@ class LogChecks final : public Workload {
           tally.name, route->name + ": expected the log of " + run_.name(node) + ", found none"});
     }
     return tally;
+  }
+
+  /// Only a node that lies could lead a correct log backend to break a precondition.
+  void check_log_rule(PrincipalId node, const Note& note) {
+    const auto& rules = runner_notes::broken_log_rules;
+    if (!run_.faulty.empty() || std::ranges::find(rules, note.declaration) == std::end(rules))
+      return;
+    std::string seen = note.declaration->fields + std::string{":"};
+    for (const std::uint64_t value : std::span{note.values}.first(3))
+      seen += ' ' + std::to_string(value);
+    run_.violate(Violation{"log_rules",
+                           run_.name(node) + ": " + note.declaration->help + " (" + seen + ')'});
   }
 
   void check_history(PrincipalId node, InstanceId instance) {

@@ -53,6 +53,7 @@ std::vector<ComparedBackend> compared_backends(const Setting& setting) {
     if (setting.wants_system(options.backend)) all.push_back({std::move(options)});
   };
   for (const std::string& name : setting.backends()) add({.backend = name});
+  add({.backend = "raft"});
   add({.backend = "proved_paxos"});
   add({.backend = "multi_paxos.mommie",
        .backend_source = source_root() + "/apps/examples/multi_paxos/multi_paxos.mommie"});

@@ -21,7 +21,7 @@ struct KnownFault {
   /// It brings back the fault.
   OperatorMutation mutation = OperatorMutation::None;
   std::uint32_t every_ticks = 6'000;
-  std::string paxos_mutation{};  ///< In place of `mutation`: one of multi_paxos.
+  std::string mutant{};  ///< In place of `mutation`: a backend in tests/mutations.
   ServiceMutation service_mutation = ServiceMutation::None;  ///< Likewise.
   std::uint32_t first_tick = 0;  ///< Earlier faults would keep the cluster from getting that far.
 };
@@ -71,7 +71,7 @@ std::vector<KnownFault> faults_of_repairs() {
        {"stays away", "keeps 0 of", "shows damage", "voting again"},
        OperatorMutation::None,
        6'000,
-       "RecoveryTrustsTornLog"},
+       "RecoveryTrustsTornLog/multi_paxos.so"},
       {"restarts_hide_rollback",
        {"apply/program"},
        {RolledBack, CrashRestart, Partition},
@@ -168,9 +168,7 @@ TEST_P(KnownFaultTest, IsFound) {
                           .properties = false,
                           .keeps_log = true};
   const std::string module =
-      fault.paxos_mutation.empty()
-          ? ""
-          : build_root() + "/tests/mutations/" + fault.paxos_mutation + "/multi_paxos.so";
+      fault.mutant.empty() ? "" : build_root() + "/tests/mutations/" + fault.mutant;
   const SimulatedDeployment lab = changing_cluster(fault.deployments, options, {}, module);
   Plan plan{.hurt_ticks = 10'000, .progress_ticks = 30'000, .swarm = false};
   plan.workloads = {{.asking = Asking::Call, .object = "kv", .methods = {}, .clients = 2}};

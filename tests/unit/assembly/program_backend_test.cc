@@ -1,138 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// What the runner gives to every crash-tolerant program: failover, bounds and exact slots.
+// What the runner gives to every crash-tolerant program or log backend: failover, bounds and
+// exact slots.
 #include <gtest/gtest.h>
 
-#include <fstream>
 #include <set>
 
-#include "apps/assembly/runners/object_role.h"
-#include "apps/lab/conformance/hand_caller.h"
-#include "apps/lab/conformance/stand_in_hash.h"
-#include "apps/lang/mommie/compile.h"
-#include "apps/lang/mommie/interpreted_backend.h"
 #include "core/api/node_delays.h"
-#include "core/objects/session_object.h"
-#include "tests/fixtures/counter_object.h"
-#include "tests/support/directories.h"
+#include "tests/unit/assembly/runner_replicas.h"
 
 namespace parley::program_backend_test {
 namespace {
-
-constexpr const char* paxos = "/apps/examples/multi_paxos/multi_paxos.mommie";
-constexpr const char* raft = "/tests/sim/raft.mommie";
-constexpr PrincipalId r0{0};
-constexpr PrincipalId r1{1};
-constexpr PrincipalId r2{2};
-
-using Packet = MachineNetwork::Message;
-
-mommie::Program program_at(const char* path) {
-  std::ifstream file{source_root() + path};
-  const SourceText source{path, {std::istreambuf_iterator<char>{file}, {}}};
-  Diagnostics diagnostics;
-  return std::move(mommie::compile(source, diagnostics).analysis.program);
-}
-
-/// Counts every method but `get`, so that a write may have any size.
-class PaddedCounter final : public parley::testing::CounterObject {
- public:
-  Bytes apply(ByteView method) override {
-    return CounterObject::apply(reads_only(method) ? method : view_of("add"));
-  }
-  bool reads_only(ByteView method) const override { return text_of(method) == "get"; }
-  std::unique_ptr<Object> clone() const override { return std::make_unique<PaddedCounter>(*this); }
-};
-
-class Replicas {
- public:
-  /// `older`: the members that act as release 0.2.0.
-  explicit Replicas(const char* path, PrincipalSet older = {}, Config config = {})
-      : backend_(program_at(path)), older_(std::move(older)), config_(std::move(config)) {}
-
-  void deliver() {
-    for (network.deliver_all(0); network.in_flight() > 0; network.deliver_all(0)) {
-      EXPECT_LE(network.message(0).record.size(), StatementParts::frame_bytes);
-      loses&& loses(network.message(0)) ? network.lose(0) : network.deliver(0);
-    }
-  }
-  void run_ticks(int ticks) {
-    for (int tick = 0; tick < ticks; ++tick) {
-      for (const PrincipalId member : {r0, r1, r2}) {
-        if (!network.up(member)) continue;
-        network.fire_all_timers(member);
-        network.repeat_publications(member);
-        deliver();
-      }
-    }
-    EXPECT_EQ(network.disagreement(), "");
-  }
-  /// Pulls, invokes and pushes, and delivers nothing.
-  RequestId push(PrincipalId at, std::string_view method) {
-    const auto submit = [&](PortId port, const Bytes& value) {
-      const RequestId request = network.new_request();
-      network.submit(at, request, port, value);
-      return request;
-    };
-    const Branch branch = outcome(submit(port_pull, encode_call(PullCall{}))).value().branch;
-    submit(port_invoke, encode_call(InvokeCall{branch, plain_method(view_of(method)), false}));
-    return submit(port_push, encode_call(PushCall{branch}));
-  }
-  std::optional<Outcome> outcome(RequestId request) {
-    const auto reply = network.replies().find(request);
-    return reply == network.replies().end() ? std::nullopt : decode_outcome(reply->second);
-  }
-  /// Makes the member the leader if it is not.
-  std::string call(PrincipalId at, std::string_view method) {
-    HandCaller caller{network, at, [this](MachineNetwork&) { deliver(); }};
-    const std::optional<Outcome> pushed = caller.run(plain_method(view_of(method)));
-    return is_ok(pushed) ? std::string{text_of(pushed->value)} : "failed";
-  }
-  void raise_cluster_version() {
-    HandCaller caller{network, r0, [this](MachineNetwork&) { deliver(); }};
-    ASSERT_TRUE(is_ok(caller.run(
-        method_with_settings({cluster_version_supported}, plain_method(view_of("add"))))));
-    run_ticks(10);
-    ASSERT_EQ(call(r0, "get"), "2");
-    run_ticks(10);
-  }
-  const ObjectRole& runner(PrincipalId member) const {
-    return dynamic_cast<const ObjectRole&>(network.machine(member));
-  }
-  ReplicaStatus status(PrincipalId member) const { return runner(member).replica_status(); }
-  /// The member whose status would make it ready.
-  std::optional<PrincipalId> leader() const {
-    for (const PrincipalId member : {r0, r1, r2}) {
-      const ReplicaStatus own = network.up(member) ? status(member) : ReplicaStatus{};
-      if (own.round_confirmed > 0 && own.round < own.round_confirmed + 8) return member;
-    }
-    return std::nullopt;
-  }
-  void isolate(PrincipalId member) {
-    loses = [member](const Packet& packet) { return packet.from == member || packet.to == member; };
-  }
-
- private:
-  std::unique_ptr<Machine> make(PrincipalId self) const {
-    std::unique_ptr<Machine> machine = backend_.create({.initial = initial_,
-                                                        .config = config_,
-                                                        .hash = stand_in_hash,
-                                                        .self = self,
-                                                        .members = {r0, r1, r2},
-                                                        .role_backend = &serve_object});
-    if (older_.contains(self)) dynamic_cast<ObjectRole&>(*machine).act_as_earlier_release();
-    return machine;
-  }
-
-  SessionObject initial_{std::make_unique<PaddedCounter>()};
-  mommie::InterpretedBackend backend_;
-  PrincipalSet older_;
-  Config config_;
-
- public:
-  std::function<bool(const Packet&)> loses{};
-  MachineNetwork network{[this](PrincipalId self) { return make(self); }, 3};
-};
 
 class ProgramBackendTest : public ::testing::TestWithParam<const char*> {
  protected:
@@ -146,7 +24,10 @@ class ProgramBackendTest : public ::testing::TestWithParam<const char*> {
   const std::string large_ = std::string(400'000, 'x');
 };
 
-TEST_P(ProgramBackendTest, ADeadLeaderIsReplacedWithoutACallAndCatchesUpWithoutOne) {
+/// What holds for a log backend too.
+class RunnerTest : public ProgramBackendTest {};
+
+TEST_P(RunnerTest, ADeadLeaderIsReplacedWithoutACallAndCatchesUpWithoutOne) {
   replicas_.network.crash(r0);
   replicas_.run_ticks(20);
   const PrincipalId next = replicas_.leader().value();
@@ -154,11 +35,10 @@ TEST_P(ProgramBackendTest, ADeadLeaderIsReplacedWithoutACallAndCatchesUpWithoutO
   replicas_.network.restart(r0);
   replicas_.run_ticks(10);
   EXPECT_EQ(replicas_.status(r0).follows, next);
-  const std::unique_ptr<Object> state = replicas_.runner(r0).committed_state()->clone();
-  EXPECT_EQ(text_of(state->apply(plain_method(view_of("get")))), "2");
+  EXPECT_EQ(replicas_.count_at(r0), "2");
 }
 
-TEST_P(ProgramBackendTest, AnIdleClusterDecidesNoSlots) {
+TEST_P(RunnerTest, AnIdleClusterDecidesNoSlots) {
   replicas_.run_ticks(10);
   std::set<std::uint64_t> slots;
   replicas_.loses = [&](const Packet& packet) {
@@ -172,7 +52,7 @@ TEST_P(ProgramBackendTest, AnIdleClusterDecidesNoSlots) {
   EXPECT_EQ(replicas_.leader(), r0);
 }
 
-TEST_P(ProgramBackendTest, AMemberThatIsCutOffDoesNotDeposeTheLeader) {
+TEST_P(RunnerTest, AMemberThatIsCutOffDoesNotDeposeTheLeader) {
   const std::uint64_t term = replicas_.status(r0).term;
   replicas_.isolate(r2);
   replicas_.run_ticks(40);
@@ -183,7 +63,7 @@ TEST_P(ProgramBackendTest, AMemberThatIsCutOffDoesNotDeposeTheLeader) {
   EXPECT_EQ(replicas_.status(r0).term, term);
 }
 
-TEST_P(ProgramBackendTest, ALeaderThatOnlySendsHeartbeatsIsNotReadyAndIsReplaced) {
+TEST_P(RunnerTest, ALeaderThatOnlySendsHeartbeatsIsNotReadyAndIsReplaced) {
   replicas_.loses = [](const Packet& packet) {
     return packet.from == r0 && packet.type != MemberBeat::type;
   };
@@ -224,20 +104,23 @@ TEST_P(ProgramBackendTest, AMemberServesAmongOlderOnesWithTheSamePositions) {
 }
 
 bool is_of_read_index(const Packet& packet) {
-  return packet.type == AppliedQuery::type || packet.type == AppliedReport::type;
+  return packet.type == AppliedQuery::type || packet.type == AppliedQuery::type_with_promise ||
+         packet.type == AppliedReport::type;
 }
 
-TEST_P(ProgramBackendTest, AReadNeedsASlotOnlyWhileAMemberIsDownOrHasJustRestarted) {
-  replicas_.raise_cluster_version();
-  const auto needs_slot = [&] {
-    replicas_.loses = std::not_fn(is_of_read_index);
-    const RequestId read = replicas_.push(r0, "get");
-    replicas_.deliver();
-    const bool waits = !replicas_.outcome(read);
-    replicas_.loses = {};
-    replicas_.run_ticks(10);
-    return waits;
-  };
+bool read_needs_slot(Replicas& replicas) {
+  replicas.loses = std::not_fn(is_of_read_index);
+  const RequestId read = replicas.push(r0, "get");
+  replicas.deliver();
+  const bool waits = !replicas.outcome(read);
+  replicas.loses = {};
+  replicas.run_ticks(10);
+  return waits;
+}
+
+TEST_P(ProgramBackendTest, BelowVersion7AReadNeedsASlotWhileAMemberIsDownOrHasJustRestarted) {
+  replicas_.raise_cluster_version(6);
+  const auto needs_slot = [&] { return read_needs_slot(replicas_); };
   EXPECT_FALSE(needs_slot());
   replicas_.network.crash(r2);
   replicas_.network.restart(r2);
@@ -252,7 +135,50 @@ TEST_P(ProgramBackendTest, AReadNeedsASlotOnlyWhileAMemberIsDownOrHasJustRestart
   EXPECT_FALSE(needs_slot());
 }
 
-TEST_P(ProgramBackendTest, ADeposedLeaderAnswersNoReadFromItsOwnState) {
+TEST_P(RunnerTest, AReadNeedsNoSlotWhileAMinorityIsDown) {
+  replicas_.raise_cluster_version();
+  replicas_.network.crash(r2);
+  EXPECT_FALSE(read_needs_slot(replicas_));
+  replicas_.network.crash(r1);
+  replicas_.network.restart(r1);
+  EXPECT_TRUE(read_needs_slot(replicas_)) << "the restart has undone the member's promise";
+  EXPECT_FALSE(read_needs_slot(replicas_));
+}
+
+TEST_P(RunnerTest, ADeposedLeaderIsNotConfirmedByAMemberThatHasAppliedNothingNewer) {
+  replicas_.raise_cluster_version();
+  const auto is_heard = [&](PrincipalId voter) {
+    replicas_.isolate(voter == r1 ? r2 : r1);
+    return replicas_.call(r0, "get") == "2";
+  };
+  ASSERT_TRUE(is_heard(r2));
+  replicas_.loses = {};
+  replicas_.run_ticks(10);
+  // The voter hears nothing more once the new leader has committed.
+  const std::uint64_t before = replicas_.status(r1).committed;
+  replicas_.loses = [&](const Packet& packet) {
+    return packet.from == r0 || packet.to == r0 || replicas_.status(r1).committed > before;
+  };
+  replicas_.call(r1, "get");
+  replicas_.run_ticks(2);
+  ASSERT_EQ(replicas_.call(r1, "add"), "3");
+  ASSERT_EQ(replicas_.count_at(r2), "2");
+  replicas_.loses = [](const Packet& packet) {
+    return !is_of_read_index(packet) || packet.from == r1 || packet.to == r1;
+  };
+  const RequestId read = replicas_.push(r0, "get");
+  replicas_.deliver();
+  EXPECT_FALSE(replicas_.outcome(read));
+}
+
+TEST_P(RunnerTest, ADeadLeaderIsReplacedWithinSixTicks) {
+  replicas_.raise_cluster_version();
+  replicas_.network.crash(r0);
+  replicas_.run_ticks(6);
+  EXPECT_TRUE(replicas_.runner(r1).takes_calls() || replicas_.runner(r2).takes_calls());
+}
+
+TEST_P(RunnerTest, ADeposedLeaderAnswersNoReadFromItsOwnState) {
   replicas_.raise_cluster_version();
   replicas_.isolate(r0);
   replicas_.call(r1, "get");  // It campaigns, and may need a probe before it serves.
@@ -264,7 +190,7 @@ TEST_P(ProgramBackendTest, ADeposedLeaderAnswersNoReadFromItsOwnState) {
   EXPECT_FALSE(replicas_.outcome(read));
 }
 
-TEST_P(ProgramBackendTest, ALeaderFinishesItsCallsAndTransfersWithoutATimeout) {
+TEST_P(RunnerTest, ALeaderFinishesItsCallsAndTransfersWithoutATimeout) {
   replicas_.raise_cluster_version();
   EXPECT_FALSE(replicas_.runner(r0).awaits_transfer({{r2}, true})) << "no majority would remain";
   const RequestId write = replicas_.push(r0, "add");
@@ -279,7 +205,7 @@ TEST_P(ProgramBackendTest, ALeaderFinishesItsCallsAndTransfersWithoutATimeout) {
   EXPECT_EQ(replicas_.call(r2, "get"), "3");
 }
 
-TEST_P(ProgramBackendTest, WritesDuringASnapshotSurviveACrashAtEachOfItsSteps) {
+TEST_P(RunnerTest, WritesDuringASnapshotSurviveACrashAtEachOfItsSteps) {
   replicas_.raise_cluster_version();
   ASSERT_EQ(replicas_.call(r0, large_), "3");
   MachineNetwork& network = replicas_.network;
@@ -298,15 +224,15 @@ TEST_P(ProgramBackendTest, WritesDuringASnapshotSurviveACrashAtEachOfItsSteps) {
     network.crash(r1);
     network.restart(r1);
     replicas_.run_ticks(20);
-    const std::unique_ptr<Object> state = replicas_.runner(r1).committed_state()->clone();
-    EXPECT_EQ(text_of(state->apply(plain_method(view_of("get")))), std::to_string(total));
+    EXPECT_EQ(replicas_.count_at(r1), std::to_string(total));
   }
   EXPECT_GT(steps, 3);
 }
 
-INSTANTIATE_TEST_SUITE_P(Programs, ProgramBackendTest,
-                         ::testing::Values(paxos, raft,
-                                           "/tests/fixtures/release_0_1_0/multi_paxos.mommie"));
+constexpr const char* first_paxos = "/tests/fixtures/release_0_1_0/multi_paxos.mommie";
+INSTANTIATE_TEST_SUITE_P(Programs, ProgramBackendTest, ::testing::Values(paxos, raft, first_paxos));
+INSTANTIATE_TEST_SUITE_P(Backends, RunnerTest,
+                         ::testing::Values(paxos, raft, first_paxos, raft_plugin));
 
 TEST(ProgramSlotsTest, TheQueueOfALeaderIsBounded) {
   Replicas replicas{paxos};
