@@ -87,10 +87,11 @@ Bytes relinked(ByteView file, const std::map<std::string, std::string>& paths) {
   });
   // The required symbol versions name their libraries once more.
   const Elf64_Shdr versions = elf_section_of_type(file, SHT_GNU_verneed);
-  for (std::uint64_t at = 0; auto entry = read_at<Elf64_Verneed>(elf_content(file, versions), at);
-       at = entry->vn_next == 0 ? versions.sh_size : at + entry->vn_next) {
+  std::uint64_t place = 0;
+  while (auto entry = read_at<Elf64_Verneed>(elf_content(file, versions), place)) {
     entry->vn_file = static_cast<Elf64_Word>(renamed(entry->vn_file));
-    write_at(copy, versions.sh_offset + at, *entry);
+    write_at(copy, versions.sh_offset + place, *entry);
+    place = entry->vn_next == 0 ? versions.sh_size : place + entry->vn_next;
   }
   const Elf64_Shdr symbols = elf_section_of_type(file, SHT_DYNSYM);
   for_each_entry<Elf64_Sym>(file, symbols, [&](Elf64_Sym entry, std::uint64_t at) {

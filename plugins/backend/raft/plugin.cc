@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/api/plugin_export.h"
+#include "parley_version.h"
 #include "plugins/backend/raft/raft.h"
 
 namespace parley::raft {
