@@ -12,6 +12,7 @@
 #include "apps/lab/conformance/contention.h"
 #include "apps/lab/conformance/default_config.h"
 #include "apps/lab/conformance/effect_text.h"
+#include "apps/lab/conformance/equal_states.h"
 #include "apps/lab/conformance/hand_caller.h"
 #include "apps/lab/conformance/machine_network.h"
 #include "apps/lab/conformance/rehearsal.h"
@@ -334,10 +335,9 @@ void check_mangled_records(const BackendSubject& subject, Findings& findings) {
       for (std::uint32_t copies = 0; copies < 32; ++copies) {
         const Bytes record = mutated(message.record, random);
         const auto copy = all.machine(message.to).clone();
-        Effects effects;
-        copy->step(Deliver{message.from, message.type, record}, effects);
-        copy->step(Deliver{message.from, message.type, record}, effects);
-        copy->step(Submit{RequestId{++mangled}, port_pull, pull}, effects);
+        step_with_least_draws(*copy, Deliver{message.from, message.type, record});
+        step_with_least_draws(*copy, Deliver{message.from, message.type, record});
+        step_with_least_draws(*copy, Submit{RequestId{++mangled}, port_pull, pull});
       }
       all.deliver(0);
     }

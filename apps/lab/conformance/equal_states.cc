@@ -12,20 +12,9 @@ namespace {
 constexpr std::uint32_t inputs_count = 8;  // Of one comparison.
 constexpr std::uint32_t draws_per_step_max = 64;
 
-/// Steps the machine, answers what it draws with the least number, and tells
-/// what it did and where it is.
+/// Steps the machine, and tells what it did and where it is.
 std::string put(Machine& machine, const Input& input) {
-  Effects effects;
-  machine.step(input, effects);
-  std::size_t first = 0;
-  for (std::uint32_t i = 0; i < draws_per_step_max; ++i) {
-    const bool draws =
-        std::any_of(effects.begin() + static_cast<std::ptrdiff_t>(first), effects.end(),
-                    [](const Effect& effect) { return std::holds_alternative<Draw>(effect); });
-    if (!draws) break;
-    first = effects.size();
-    machine.step(Drawn{0}, effects);
-  }
+  const Effects effects = step_with_least_draws(machine, input);
   return describe(effects) + "state " + to_hex(encoded(machine)) + "\n";
 }
 
@@ -54,6 +43,21 @@ Bytes encoded(const Machine& machine) {
   StateWriter writer{out};
   machine.encode(writer);
   return out;
+}
+
+Effects step_with_least_draws(Machine& machine, const Input& input) {
+  Effects effects;
+  machine.step(input, effects);
+  std::size_t first = 0;
+  for (std::uint32_t i = 0; i < draws_per_step_max; ++i) {
+    const bool draws =
+        std::any_of(effects.begin() + static_cast<std::ptrdiff_t>(first), effects.end(),
+                    [](const Effect& effect) { return std::holds_alternative<Draw>(effect); });
+    if (!draws) break;
+    first = effects.size();
+    machine.step(Drawn{0}, effects);
+  }
+  return effects;
 }
 
 std::optional<std::string> EqualStates::add(PrincipalId self, const Machine& machine,

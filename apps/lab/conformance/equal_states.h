@@ -23,6 +23,9 @@ struct OwnedInput {
   AssumedEvidence evidence{};
 };
 
+/// A machine takes no other input until its Draw is answered. This answers each with 0.
+Effects step_with_least_draws(Machine& machine, const Input& input);
+
 /// The machines of one member, over all its lives.
 class EqualStates {
  public:
