@@ -15,7 +15,7 @@ constexpr auto all_capabilities = std::to_array<CapabilityName>({
     {Capability::Scripts, "scripts", "scripts", true},
     {Capability::Events, "events", "blocking commands and subscriptions", true},
     {Capability::Tracking, "tracking", "client tracking and keyspace notifications", true},
-    {Capability::Sync, "sync", "Redis replicas and RDB downloads", true},
+    {Capability::Sync, "sync", "RDB downloads", true},
     {Capability::LargeValues, "large_values", "requests above 1 MiB"},
     {Capability::RequestIds, "request_ids", "request ids"},
     {Capability::Export, "export", "exports and imports"},
