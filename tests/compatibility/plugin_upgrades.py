@@ -16,7 +16,7 @@ from concurrent.futures import ThreadPoolExecutor
 from dataclasses import dataclass
 from pathlib import Path
 
-from hosts import BUILD, ROOT, Hosts, run_tests, table
+from hosts import BUILD, ROOT, Hosts, HostsTest, run_tests, table
 from programs import COUNTER, CounterTest, submit
 from servers import HOST, ask, wait_until
 
@@ -455,7 +455,7 @@ class UpgradeTest(CounterTest):
         add_one("meter")(hosts, 2)
 
 
-class ExactCodeTest(CounterTest):
+class ExactCodeTest(HostsTest):
     """The meter gets its factor from code that the dynamic linker likes to share."""
 
     def setUp(self) -> None:
@@ -470,7 +470,7 @@ class ExactCodeTest(CounterTest):
         (self.hosts.folder / name).write_text(text)
         return str(self.hosts.folder / name)
 
-    def library(self, name: str, text: str, *options: str) -> list[str]:
+    def put_library(self, name: str, text: str, *options: str) -> list[str]:
         """Replaces the library, and returns the options that link it."""
         folder = self.hosts.folder
         run("cc", "-shared", "-fPIC", "-o", folder / "new", self.source("lib.cc", text), *options)
@@ -512,7 +512,7 @@ class ExactCodeTest(CounterTest):
             )
             self.expect_factor(factor * factor)
         # This library stays the same, but its static data belongs to one build.
-        linking = self.library("sum", "int sum; int add(int more) { return sum += more; }")
+        linking = self.put_library("sum", "int sum; int add(int more) { return sum += more; }")
         for factor in (4, 5):
             text = f"int add(int); int own = add({factor}); int factor() {{ return add(0); }}"
             self.install(text, *linking, f"-Wl,-rpath,{self.hosts.folder}")
@@ -521,21 +521,21 @@ class ExactCodeTest(CounterTest):
         revisions = []
         for factor in (6, 7):
             text = f"inline int cost = {factor}; int price() {{ return cost; }}"
-            inner = self.library("inner", text, "-Wl,-soname,libinner.so,--default-symver")
+            inner = self.put_library("inner", text, "-Wl,-soname,libinner.so,--default-symver")
             text = "int price(); int outer() { return price(); }"
-            linking = self.library("outer", text, *inner, "-Wl,-rpath,$ORIGIN")
+            linking = self.put_library("outer", text, *inner, "-Wl,-rpath,$ORIGIN")
             self.install("int outer(); int factor() { return outer(); }", *linking, origin)
             revisions.append(self.expect_factor(factor))
         rollback = ["--revision", str(revisions[0])]
         self.assertIn("put the earlier libraries back", self.hosts.apply(0, *rollback, status=78))
         text = "inline int cost = 6; int price() { return cost; }"
-        self.library("inner", text, "-Wl,-soname,libinner.so,--default-symver")
+        self.put_library("inner", text, "-Wl,-soname,libinner.so,--default-symver")
         self.expect_factor(6, *rollback)
         self.expect_total_after_restarts()
 
     def test_a_file_that_cannot_be_copied_is_upgraded_as_the_refusal_says(self) -> None:
         def install(library: str, factor: int, name: str, *options: str) -> None:
-            self.library(library, f'extern "C" int fee() {{ return {factor}; }}')
+            self.put_library(library, f'extern "C" int fee() {{ return {factor}; }}')
             text = (
                 f"inline int extra = {10 * factor};\n"
                 f'static void* opened = dlopen("$ORIGIN/../../lib{library}.so", RTLD_NOW);\n'

@@ -120,9 +120,9 @@ Status PluginTrials::pass(const PluginFile& file, const std::string& build,
     return each.kind != kind || each.use->name != file.facts->name;
   });
   // A deployment names a compiled ADO by its source.
-  if (uses.empty() && !passed_.contains(file.checksum)) {
+  if (uses.empty() && !has_passed(file.checksum, build)) {
     if (Status tried = run(file, {.build = build}, deployment.data_dir); !tried) return tried;
-    passed_.insert(file.checksum);
+    passed_[file.checksum] = mapped_in_place().size();
   }
   for (const UsedPlugin& use : uses) {
     const auto [before, earlier] = running_use(running_.get(), use);
@@ -134,7 +134,7 @@ Status PluginTrials::pass(const PluginFile& file, const std::string& build,
     if (is_running && has_changed_libraries(file, build) && warned_.insert(file.checksum).second)
       log_warning("plugins",
                   fmt::format("{}: {}", plugin_key(kind, use.use->name), changed_libraries));
-    if ((is_running && before.use->config == use.use->config) || passed_.contains(id)) continue;
+    if ((is_running && before.use->config == use.use->config) || has_passed(id, build)) continue;
     if (use.object != nullptr) {
       request.members = use.object->membership.members;
       request.clients = use.object->clients;
@@ -146,9 +146,16 @@ Status PluginTrials::pass(const PluginFile& file, const std::string& build,
     if (earlier != nullptr && kind == PARLEY_KIND_OBJECT && snapshots_)
       request.state = snapshots_(before.object->instance);
     if (Status tried = run(file, std::move(request), deployment.data_dir); !tried) return tried;
-    passed_.insert(id);
+    passed_[id] = mapped_in_place().size();
   }
   return {};
+}
+
+/// Until the build is loaded, another one may map a file that it would then share.
+bool PluginTrials::has_passed(const std::string& id, const std::string& build) const {
+  const auto found = passed_.find(id);
+  return found != passed_.end() &&
+         (find_loaded_build(build).has_value() || found->second == mapped_in_place().size());
 }
 
 std::filesystem::path PluginTrials::program() const {

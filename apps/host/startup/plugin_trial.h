@@ -7,6 +7,7 @@
 
 #include <filesystem>
 #include <functional>
+#include <map>
 #include <memory>
 #include <optional>
 #include <set>
@@ -68,6 +69,7 @@ class PluginTrials {
   std::string try_examples(const Plugin& plugin, const Config& config) const;
 
  private:
+  bool has_passed(const std::string& id, const std::string& build) const;
   std::filesystem::path program() const;
   Status run(const PluginFile& file, revision::TrialRequest request,
              const std::filesystem::path& data_dir) const;
@@ -75,7 +77,8 @@ class PluginTrials {
   std::filesystem::path program_;
   std::shared_ptr<const Tables> running_;
   SnapshotSource snapshots_;
-  std::set<std::string> passed_;  ///< The running build, the new one and its settings.
+  /// By the running build, the new one and its settings: how many files were mapped in place then.
+  std::map<std::string, std::size_t> passed_;
   std::set<std::string> warned_;  ///< The checksums of running builds with changed libraries.
 };
 
