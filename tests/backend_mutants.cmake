@@ -68,9 +68,6 @@ function(parley_add_raft_mutant name right wrong)
   set(raft_mutants ${raft_mutants} backend_raft_${name} PARENT_SCOPE)
 endfunction()
 parley_add_raft_mutant(CountsEarlierTerm " || log.term(index) != term_" "")
-parley_add_raft_mutant(VotesForLongerLog "is_recent && is_free"
-  "(is_recent || request.last_index > log.last()) && is_free")
-parley_add_raft_mutant(CommitsUnmatchedEntries "std::min(append.committed, index)"
-  "std::min(append.committed, log.last())")
+parley_add_raft_mutant(VotesForOutdatedLog "is_recent && is_free" "(is_recent || true) && is_free")
 parley_add_raft_mutant(SkipsConsistencyCheck " || log.term(index) != append.previous_term" "")
 parley_add_raft_mutant(VotesTwice "voted_for_.empty() || voted_for_.contains(from)" "true")

@@ -1,0 +1,55 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// The simulator must find the classic mistakes that tests/backend_mutants.cmake plants in `raft`,
+// and nothing in `raft` itself under the same seeds.
+#include <gtest/gtest.h>
+
+#include <iostream>
+
+#include "tests/sim/node/changing_cluster.h"
+
+namespace parley::raft_mistakes_test {
+namespace {
+
+/// Each pull asks its node to lead, so leaders change about forty times in a run, and many are cut
+/// off with entries that nobody else has. Failovers alone would be too rare for that.
+Plan duelling_leaders() {
+  const TickRange after_founding{1'500, 6'000};
+  return {.hurt_ticks = 6'000,
+          .progress_ticks = 60'000,
+          .swarm = false,
+          .faults = {{.fault = FaultClass::Loss, .ticks = after_founding, .per_million = 500'000},
+                     {.fault = FaultClass::OneWayLink,
+                      .ticks = after_founding,
+                      .every_ticks = 4,
+                      .lasts_ticks = {5, 30}}},
+          .workloads = {
+              {.asking = Asking::Submit, .object = "kv", .clients = 300, .ticks = {1'500, 5'000}}}};
+}
+
+TEST(RaftMistakesTest, EachIsFound) {
+  constexpr std::uint64_t seeds_max = 1'000;
+  const Plan plan = duelling_leaders();
+  const SimulateOptions options{.digest = false};
+  std::uint64_t seeds_needed = 0;
+  for (const std::string mistake :
+       {"CountsEarlierTerm", "VotesForOutdatedLog", "SkipsConsistencyCheck", "VotesTwice"}) {
+    const SimulatedDeployment lab = changing_cluster(
+        {"apply/raft"}, options, {}, build_root() + "/tests/mutations/" + mistake + "/raft.so");
+    std::optional<Violation> found;
+    std::uint64_t seed = 0;
+    while (!found && seed < seeds_max) found = lab.simulator->run(plan, ++seed).violation;
+    const std::string check = found ? found->invariant : "nothing";
+    std::cout << mistake << ": " << check << " at seed " << seed << '\n';
+    EXPECT_TRUE(check == "agreement" || check == "log_rules" || check == "linearizable") << mistake;
+    seeds_needed = std::max(seeds_needed, seed);
+  }
+  const SimulatedDeployment right = changing_cluster({"apply/raft"}, options);
+  for (std::uint64_t seed = 1; seed <= seeds_needed; ++seed) {
+    const RunReport run = right.simulator->run(plan, seed);
+    EXPECT_FALSE(run.violation) << "seed " << seed << ": " << run.violation->message;
+  }
+}
+
+}  // namespace
+}  // namespace parley::raft_mistakes_test
