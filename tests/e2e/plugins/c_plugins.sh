@@ -51,8 +51,6 @@ for compiler in "${compilers[@]}"; do
   "$compiler" "${strict[@]}" -x c "$source/core/api/parley_c_plugin.h" -o header.so
   for name in "${names[@]}"; do
     "$compiler" "${strict[@]}" -o "my_plugins/$name.so" "$name/$name.c"
-    # The suite of a backend takes too long to run for each compiler.
-    [[ $name != small_raft || $compiler == gcc ]] || continue
     expect 0 '1..' plugins validate "my_plugins/$name.so"
   done
   echo "ok: the templates, built with $compiler"
@@ -80,6 +78,13 @@ sed -e 's/abi=1/abi=2/; s/fault_model=any/guarantee=relays/; s/\.targets = /.nex
 gcc -shared -fPIC -I responsive -o relay.so relay.c
 expect 0 '1..' plugins validate relay.so
 echo "ok: a disseminator of version 2"
+
+cp poll/poll.c small_raft/small_raft.c .
+for name in poll small_raft; do
+  gcc "${strict[@]}" -I "$source/tests/fixtures/c_abi_3" -o "$name.so" "$name.c"
+  expect 0 '1..' plugins validate "$name.so"
+done
+echo "ok: plugins of version 3"
 
 # block LANGUAGE PAGE: prints the page's code block in that language.
 block() { sed -n "/^\`\`\`$1\$/,/^\`\`\`\$/{/^\`\`\`/!p}" "$source/docs/plugins/$2"; }
