@@ -208,6 +208,16 @@ class LossTest(CounterTest):
         hosts.parley(1, "objects salvage", "kv", "data/r1/before-recovery.1", "kv.state")
         self.assertIn(b"without-r0", (hosts.home(1) / "kv.state").read_bytes())
 
+    def test_a_recorded_raft_of_format_20_has_its_data_and_its_members(self) -> None:
+        hosts = self.hosts
+        shutil.unpack_archive(ROOT / "tests/fixtures/format_20/raft.tar.xz", hosts.folder)
+        hosts.backend = "{ use = 'raft', snapshot_after = '4KiB' }"
+        hosts.write()
+        hosts.start(0, 1)
+        hosts.expect(0, "GET counter", "150")
+        hosts.expect(1, "GET second", "2")
+        self.assertIn('"members":["r0","r1"]', hosts.parley(0, "objects members", "kv", "--json"))
+
     def test_an_object_in_memory_recovers_beside_a_durable_one(self) -> None:
         hosts = self.hosts
         hosts.tables, hosts.served = table("meter", "'meter'", store="memory"), ["meter"]

@@ -262,7 +262,8 @@ TEST_P(RecoverTest, SurvivorsResumeAndAbsentNodesRejoin) {
 
 INSTANTIATE_TEST_SUITE_P(Backends, RecoverTest,
                          ::testing::Values("apply/multi_paxos", "apply/five_members", "apply/chain",
-                                           "apply/vertical_paxos", "apply/program", "node/three"));
+                                           "apply/vertical_paxos", "apply/program", "apply/raft",
+                                           "node/three"));
 
 TEST(LostMajorityTest, ChoosingTheLongestLogIsFound) {
   const SimulatedDeployment lab = lab_of("apply/five_members", ServiceMutation::RecoversLongestLog);
