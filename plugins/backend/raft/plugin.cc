@@ -1,13 +1,17 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "core/api/plugin_export.h"
+#include "core/api/settings_advice.h"
 #include "parley_version.h"
 #include "plugins/backend/raft/raft.h"
 
 namespace parley::raft {
 namespace {
 
-class Factory final : public LogBackendFactory {
+class Factory final : public LogBackendFactory, public SettingsAdvisor {
  public:
+  SettingsAdvice advise(const Config& /*config*/, std::size_t members) const override {
+    return {.tolerance = FaultTolerance::of_majority(members)};
+  }
   std::unique_ptr<LogProtocol> create_protocol(const Config& /*config*/) const override {
     return std::make_unique<Raft>();
   }
