@@ -44,9 +44,11 @@ void ObjectRole::on_pull(const Submit& submit, Effects& effects) {
     return;
   }
   pulls_.push_back({{submit.request}, call->with_state, moves_owner});
+  // Each campaign postpones the turns of the others, and this member may be unable to win.
+  const bool awaits_turn = has_latest_rules_ && watch_ && watch_->has_campaigned();
   if (leader_) {
     serve_pulls(effects);
-  } else if (moves_owner || !watch_) {
+  } else if ((moves_owner && !awaits_turn) || !watch_) {
     // Other pulls leave it to the watch, or each of many callers would begin a ballot.
     if (watch_) watch_->on_campaign();
     ask(input_lead, {}, effects);

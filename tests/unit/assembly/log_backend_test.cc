@@ -183,6 +183,18 @@ TEST_F(LogRunnerTest, TheMembersChangeOneAtATimeAndSurviveARestart) {
   EXPECT_EQ(replicas_.count_at(r2), "2");
 }
 
+TEST_F(LogRunnerTest, PullsAtAMemberThatCannotWinDoNotPreventAnElection) {
+  replicas_.network.crash(r2);
+  ASSERT_EQ(replicas_.call(r0, "add"), "2");
+  replicas_.network.crash(r0);
+  replicas_.network.restart(r2);
+  for (int tick = 0; tick < 40 && !replicas_.leader(); ++tick) {
+    replicas_.call(r2, "get");
+    replicas_.run_ticks(1);
+  }
+  EXPECT_TRUE(replicas_.leader());
+}
+
 TEST_F(LogRunnerTest, AnEntryAboveOneFrameTravelsInParts) {
   HandCaller caller{replicas_.network, r0, [&](MachineNetwork&) { replicas_.deliver(); }};
   caller.pull();
