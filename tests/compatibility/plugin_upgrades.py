@@ -526,11 +526,28 @@ class ExactCodeTest(HostsTest):
             linking = self.put_library("outer", text, *inner, "-Wl,-rpath,$ORIGIN")
             self.install("int outer(); int factor() { return outer(); }", *linking, origin)
             revisions.append(self.expect_factor(factor))
-        rollback = ["--revision", str(revisions[0])]
-        self.assertIn("put the earlier libraries back", self.hosts.apply(0, *rollback, status=78))
-        text = "inline int cost = 6; int price() { return cost; }"
-        self.put_library("inner", text, "-Wl,-soname,libinner.so,--default-symver")
-        self.expect_factor(6, *rollback)
+        self.expect_factor(6, "--revision", str(revisions[0]))
+        self.expect_total_after_restarts()
+
+    def test_a_log_is_replayed_with_the_libraries_that_wrote_it(self) -> None:
+        fee, text = "int fee() { return %d; }", "int fee(); int factor() { return fee(); }"
+        self.install(text, *self.put_library("fee", fee % 2), "-Wl,-rpath,$ORIGIN/../..")
+        self.expect_factor(2)
+        self.put_library("fee", fee % 3)
+        self.expect_total_after_restarts()
+        self.expect_factor(3)
+        (self.hosts.folder / "libfee.so").unlink()
+        self.expect_total_after_restarts()
+        # A library that asks for its own path cannot run from a copy.
+        fee = "#include <dlfcn.h>\nvoid* asks = (void*)dladdr;\n" + fee
+        self.install(text, *self.put_library("own", fee % 4), f"-Wl,-rpath,{self.hosts.folder}")
+        self.expect_factor(4)
+        self.hosts.kill(1)
+        self.put_library("own", fee % 5)
+        done = subprocess.run(self.hosts.command(1), capture_output=True, text=True, timeout=50)
+        self.assertRegex(done.stderr, r"libown.so.*put the earlier libraries back")
+        self.put_library("own", fee % 4)
+        self.hosts.start(1)
         self.expect_total_after_restarts()
 
     def test_a_file_that_cannot_be_copied_is_upgraded_as_the_refusal_says(self) -> None:

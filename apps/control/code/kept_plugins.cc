@@ -7,11 +7,13 @@
 #include <set>
 
 #include "apps/control/code/program_codes.h"
+#include "apps/control/revision/library_pins.h"
 #include "apps/control/revision/revision_history.h"
 
 namespace parley {
 namespace {
 
+using revision::adds_libraries_to;
 using revision::PluginPin;
 using revision::PluginPins;
 
@@ -31,6 +33,20 @@ FilePath kept_build(const FilePath& directory, const std::string& key, const std
   return kept_file(directory, records::Kind::PluginBuild, key, pin).path();
 }
 
+/// The build that the alias names; `pin` if there is none.
+Result<std::string> read_alias(const std::vector<FilePath>& directories, const std::string& key,
+                               const std::string& pin) {
+  for (const FilePath& directory : directories) {
+    const records::Record record = kept_alias(directory, key, pin);
+    if (!record.exists()) continue;
+    const records::Read<std::string> found = record.read_fields<std::string>();
+    if (const auto* const damage = std::get_if<records::Damaged>(&found))
+      return record.refusal(*damage);
+    if (const auto* const taken = std::get_if<std::string>(&found)) return *taken;
+  }
+  return pin;
+}
+
 std::string plugin_key_of(const records::Record& alias) {
   std::string key = alias.key().substr(0, alias.key().rfind('.'));
   if (const std::size_t dot = key.find('.'); dot != std::string::npos) key[dot] = ' ';
@@ -47,6 +63,11 @@ bool replays_nothing(const std::string& key) {
 Result<Bytes> read_kept_build(const FilePath& copy) {
   const Result<FileInput> kept = copy.system().open(copy.string());
   return kept ? kept->read(0, kept->size) : kept.error();
+}
+
+Status write_kept_build(const FilePath& copy, const Bytes& content) {
+  const Result<Bytes> present = read_kept_build(copy);
+  return present && *present == content ? Status{} : copy.replace(content);
 }
 
 /// Release 0.3.0 had DATA_DIR/plugins.kept/NODE/HASH/KIND/NAME.so.
@@ -120,7 +141,8 @@ PluginPins KeptPlugins::rebuilt_for_start(const revision::Revision& stored,
         });
     // An apply or a rollback has replaced this build, which a restart must not undo.
     const bool was_replaced = !stored.is_first() && build != pin && has_copy(key, build);
-    if (taken && *taken != build && !is_changing && !was_replaced) builds[key] = build;
+    const bool is_other = taken && *taken != build && !adds_libraries_to(*taken, build);
+    if (is_other && !is_changing && !was_replaced) builds[key] = build;
   }
   return builds;
 }
@@ -134,15 +156,11 @@ KeptPlugins KeptPlugins::preferring(const PluginPins& builds) const {
 }
 
 Result<std::string> KeptPlugins::taken_for(const std::string& key, const std::string& pin) const {
-  for (const FilePath& directory : directories_) {
-    const records::Record record = kept_alias(directory, key, pin);
-    if (!record.exists()) continue;
-    const records::Read<std::string> found = record.read_fields<std::string>();
-    if (const auto* const damage = std::get_if<records::Damaged>(&found))
-      return record.refusal(*damage);
-    if (const auto* const taken = std::get_if<std::string>(&found)) return *taken;
-  }
-  return pin;
+  Result<std::string> taken = read_alias(directories_, key, pin);
+  if (!taken || *taken == pin) return taken;
+  // That file may have got its libraries under another pin.
+  Result<std::string> packed = read_alias(directories_, key, *taken);
+  return !packed || adds_libraries_to(*taken, *packed) ? packed : taken;
 }
 
 std::vector<FilePath> KeptPlugins::copies_of(const std::string& key, const std::string& pin) const {
@@ -208,13 +226,17 @@ Result<FilePath> KeptPlugins::choose(const std::string& key, const std::string& 
   const auto found = installed.find(key);
   const Candidate* const own =
       found != installed.end() && found->second.is_usable ? &found->second : nullptr;
+  // Release 0.4.0 recorded no libraries, so the node takes those that it finds, and keeps them.
+  const auto is_taken = [&](const std::string& build) {
+    return build == taken || adds_libraries_to(taken, build);
+  };
   if (own != nullptr &&
-      (own->pin == taken || (preferred_.contains(key) && preferred_.at(key) == own->pin)))
+      (is_taken(own->pin) || (preferred_.contains(key) && preferred_.at(key) == own->pin)))
     return FilePath{};
   std::string source;
   for (const FilePath& file : copies_of(key, taken)) {
     const std::optional<Candidate> copy = inspect(file);
-    if (!copy || (copy->pin != taken && PluginPin::parse(copy->pin).version != taken)) continue;
+    if (!copy || (!is_taken(copy->pin) && PluginPin::parse(copy->pin).version != taken)) continue;
     if (copy->is_usable) return own != nullptr && own->pin == copy->pin ? FilePath{} : file;
     source = copy->source;
   }
@@ -248,17 +270,21 @@ Status KeptPlugins::keep(
       const std::string earlier = taken ? *taken : pin;
       const bool is_rebuilt = PluginPin::parse(earlier).is_foreign_to(PluginPin::parse(build)) &&
                               !PluginPin::parse(earlier).digest.empty();
+      const FilePath copy = kept_build(directory, key, build);
+      // The aliases must not lead away from the only copy of the plugin's own file.
+      const bool gets_libraries = adds_libraries_to(earlier, build);
+      if (Status written = gets_libraries ? write_kept_build(copy, *bytes) : Status{}; !written)
+        return written;
       if (pin == build && earlier != build) kept_alias(directory, key, pin).discard();
       // The aliases come first, because `choose` takes no kept build for another pin.
-      for (const std::string& each : {is_rebuilt ? earlier : pin, pin}) {
+      for (const std::string& each : {is_rebuilt || gets_libraries ? earlier : pin, pin}) {
         if (each == build) continue;
         if (Status written = kept_alias(directory, key, each).update_fields(build); !written)
           return written;
       }
-      const FilePath copy = kept_build(directory, key, build);
-      const Result<Bytes> present = read_kept_build(copy);
-      if (present && *present == *bytes) continue;
-      if (Status written = copy.replace(*bytes); !written) return written;
+      if (Status written = write_kept_build(copy, *bytes); !written) return written;
+      // After a downgrade, this copy would keep release 0.4.0 from taking the installed file.
+      if (gets_libraries) kept_build(directory, key, earlier).discard();
     }
   }
   return {};
@@ -303,7 +329,12 @@ void KeptPlugins::drop_unused(const revision::Revision& revision) const {
           if (!is_present) continue;
         }
         needed.insert(kept_alias(directory, key, pin).path().string());
-        if (taken) needed.insert(kept_build(directory, key, *taken).string());
+        if (!taken) continue;
+        needed.insert(kept_build(directory, key, *taken).string());
+        const std::string own_file = revision::without_libraries(*taken);
+        if (const Result<std::string> packed = taken_for(key, own_file);
+            packed && *packed == *taken)
+          needed.insert(kept_alias(directory, key, own_file).path().string());
       }
     };
     for (const revision::Document& document : revision.documents) add(pins_for(document), true);

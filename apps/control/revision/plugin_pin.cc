@@ -1,9 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/revision/plugin_pin.h"
 
+#include "apps/control/revision/library_pins.h"
 #include "core/text/text.h"
 
 namespace parley::revision {
+namespace {
+
+std::string build_of_pin(const PluginPin& pin) {
+  return "sha256:" + pin.digest + ' ' + pin.platform;
+}
+
+PluginPin own_file_of(const PluginPin& pin) {
+  return PluginPin::parse(without_libraries(' ' + build_of_pin(pin)));
+}
+
+}  // namespace
 
 PluginPin PluginPin::parse(std::string_view text) {
   constexpr std::string_view marker = " sha256:";
@@ -17,11 +29,14 @@ PluginPin PluginPin::parse(std::string_view text) {
 
 /// A C plugin runs under every release.
 bool PluginPin::is_foreign_to(const PluginPin& local) const {
-  return !platform.empty() && !local.platform.starts_with(platform);
+  return !platform.empty() && !local.platform.starts_with(own_file_of(*this).platform);
 }
 
 bool PluginPin::is_rebuild_of(const PluginPin& other) const {
-  return version == other.version && platform == other.platform && digest != other.digest;
+  return version == other.version && digest != other.digest &&
+         own_file_of(*this).platform == own_file_of(other).platform &&
+         !adds_libraries_to(build_of_pin(*this), build_of_pin(other)) &&
+         !adds_libraries_to(build_of_pin(other), build_of_pin(*this));
 }
 
 std::string PluginPin::describe() const {

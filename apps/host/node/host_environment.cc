@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/node/host_environment.h"
+#include "apps/control/revision/library_pins.h"
 #include "apps/host/storage/log_mirror.h"
 #include "core/loader/elf_note.h"
 #include "core/loader/plugin_file.h"
@@ -35,6 +36,8 @@ Result<Recovered> HostEnvironment::read_log(InstanceId instance) {
 }
 
 std::string HostEnvironment::machine_code_of(const Plugin& plugin) const {
+  // The machine code of the plugin's own file says nothing about its libraries.
+  if (revision::without_libraries(plugin.build) != plugin.build) return plugin.build;
   const auto read = read_plugin_file(plugin.file);
   const Bytes* const file = std::get_if<Bytes>(&read);
   const bool is_unchanged =

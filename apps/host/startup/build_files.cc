@@ -4,16 +4,33 @@
 #include <algorithm>
 #include <cstdlib>
 #include <fstream>
+#include <mutex>
+#include <span>
 #include <sstream>
 
+#include "apps/control/revision/library_pins.h"
 #include "apps/host/startup/mapped_libraries.h"
+#include "core/base/codec.h"
 #include "core/loader/elf_bytes.h"
 #include "core/loader/plugin_file.h"
+#include "core/loader/sha256.h"
 
 namespace parley {
 namespace {
 
 using SearchFolders = std::vector<std::filesystem::path>;
+
+constexpr std::string_view packed_build_mark = "\nparley-libraries 1\n";
+
+struct SeenLibraries {
+  std::mutex mutex;
+  std::set<std::filesystem::path> paths;
+};
+
+SeenLibraries& seen_libraries() {
+  static SeenLibraries seen;
+  return seen;
+}
 
 std::string with_origin(std::string text, const std::filesystem::path& file) {
   const std::string origin = file.parent_path();
@@ -31,10 +48,9 @@ void add_search_folders(SearchFolders& folders, const std::string& list,
     folders.emplace_back(with_origin(entry, file));
 }
 
-BuildFile read_build_file(const std::filesystem::path& path, const SearchFolders& inherited) {
-  BuildFile file{path, {}, {}, {}};
-  auto content = read_plugin_file(path);
-  if (Bytes* const bytes = std::get_if<Bytes>(&content)) file.content = std::move(*bytes);
+BuildFile build_file_of(const std::filesystem::path& path, Bytes content,
+                        const SearchFolders& inherited) {
+  BuildFile file{path, std::move(content), {}, {}};
   file.links = read_links(file.content);
   if (file.links && file.links->runpath.empty())
     add_search_folders(file.rpath, file.links->rpath, path);
@@ -70,18 +86,49 @@ std::filesystem::path find_private_library(const std::string& name, const BuildF
   return {};
 }
 
-}  // namespace
-
-std::string BuildFiles::checksum() const {
-  std::string sums;
-  for (const BuildFile& file : files)
-    sums += std::to_string(std::hash<std::string_view>{}(text_of(file.content))) + ' ';
-  return sums;
+/// It stands for a library that cannot be packed, which then is loaded from its own path.
+Bytes checksum_of_library(const std::filesystem::path& path) {
+  Fingerprint sum;
+  std::string piece(std::size_t{1} << 20, '\0');
+  for (std::ifstream in{path, std::ios::binary};
+       in.read(piece.data(), std::ssize(piece)).gcount() > 0;)
+    sum.add(view_of(piece).first(static_cast<std::size_t>(in.gcount())));
+  return to_bytes(view_of(std::to_string(sum.value())));
 }
 
-BuildFiles read_build(const std::filesystem::path& plugin) {
+BuildFile read_private_library(const std::filesystem::path& path, const SearchFolders& inherited) {
+  auto content = read_plugin_file(path);
+  Bytes* const bytes = std::get_if<Bytes>(&content);
+  const std::lock_guard lock{seen_libraries().mutex};
+  seen_libraries().paths.insert(path);
+  return build_file_of(path, bytes == nullptr ? checksum_of_library(path) : std::move(*bytes),
+                       inherited);
+}
+
+/// Nullopt if the content is not that of a packed file with libraries.
+std::optional<BuildFiles> unpacked_build(const std::filesystem::path& path, ByteView content) {
+  const std::size_t trailer = sizeof(std::uint64_t) + packed_build_mark.size();
+  if (content.size() < trailer || !text_of(content).ends_with(packed_build_mark))
+    return std::nullopt;
+  Reader in{content.first(content.size() - trailer)};
   BuildFiles build;
-  build.files.push_back(read_build_file(plugin, {}));
+  build.files.push_back(
+      build_file_of(path, to_bytes(in.raw(Reader{content.last(trailer)}.u64())), {}));
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left)
+    build.files.push_back(build_file_of(path, to_bytes(in.bytes()), {}));
+  for (std::uint64_t left = in.varint(); left > 0 && in.ok(); --left) {
+    const std::string name{in.text()};
+    const std::uint64_t index = in.varint();
+    if (index >= build.files.size()) return std::nullopt;
+    build.libraries[name] = index;
+    if (index > 0) build.files[index].path = name;
+  }
+  return in.ok() ? std::optional{std::move(build)} : std::nullopt;
+}
+
+BuildFiles with_installed_libraries(BuildFile plugin) {
+  BuildFiles build;
+  build.files.push_back(std::move(plugin));
   // Like the dynamic linker, this goes breadth first, and looks for no name that it has found.
   for (std::size_t user = 0; user < build.files.size(); ++user) {
     const ElfLinks links = build.files[user].links.value_or(ElfLinks{});
@@ -95,10 +142,54 @@ BuildFiles read_build(const std::filesystem::path& plugin) {
       });
       build.libraries[name] = static_cast<std::size_t>(same - build.files.begin());
       if (same == build.files.end())
-        build.files.push_back(read_build_file(path, build.files[user].rpath));
+        build.files.push_back(read_private_library(path, build.files[user].rpath));
     }
   }
+  if (build.files.size() == 1 || build.packed().size() <= plugin_file_size_max) return build;
+  for (BuildFile& library : std::span{build.files}.subspan(1))
+    library = build_file_of(library.path, checksum_of_library(library.path), {});
   return build;
+}
+
+}  // namespace
+
+Bytes BuildFiles::packed() const {
+  Bytes all = files.front().content;
+  if (files.size() == 1) return all;
+  Writer out{all};
+  out.varint(files.size() - 1);
+  for (const BuildFile& library : std::span{files}.subspan(1)) out.bytes(library.content);
+  out.varint(libraries.size());
+  for (const auto& [name, index] : libraries) {
+    out.text(name);
+    out.varint(index);
+  }
+  out.u64(files.front().content.size());
+  out.raw(view_of(packed_build_mark));
+  return all;
+}
+
+std::string BuildFiles::identity(const PluginFacts& facts) const {
+  const Bytes& plugin = files.front().content;
+  if (files.size() == 1) return build_of(facts, plugin);
+  return build_of(facts, packed()) + revision::own_file_marker + to_hex(sha256(plugin).bytes);
+}
+
+bool BuildFiles::has_installed_libraries() const {
+  return with_installed_libraries(files.front()).packed() == packed();
+}
+
+BuildFiles read_build(const std::filesystem::path& plugin) {
+  auto read = read_plugin_file(plugin);
+  Bytes* const bytes = std::get_if<Bytes>(&read);
+  Bytes content = bytes == nullptr ? Bytes{} : std::move(*bytes);
+  if (std::optional<BuildFiles> build = unpacked_build(plugin, content)) return *std::move(build);
+  return with_installed_libraries(build_file_of(plugin, std::move(content), {}));
+}
+
+std::set<std::filesystem::path> private_libraries_seen() {
+  const std::lock_guard lock{seen_libraries().mutex};
+  return seen_libraries().paths;
 }
 
 }  // namespace parley

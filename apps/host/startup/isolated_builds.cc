@@ -38,15 +38,15 @@ std::filesystem::path relinked_copies(const BuildFiles& build) {
 
 LoadedBuild copy_build(BuildFiles build) {
   const BuildFile& plugin = build.files.front();
-  LoadedBuild copied{.original = new_memory_file(plugin.path), .checksum = build.checksum()};
-  if (!write_memory_file(copied.original, plugin.content))
-    return {plugin.path, plugin.path, true, copied.checksum};
+  LoadedBuild copied{.original = new_memory_file(plugin.path)};
+  if (!write_memory_file(copied.original, build.packed())) return {plugin.path, plugin.path, true};
   copied.image = copied.original;
   copied.is_in_place = plugin_needs_own_path(plugin);
   // A library that stays in place would ask for the others by name, so all of them stay.
   if (std::any_of(build.files.begin() + 1, build.files.end(), library_needs_own_path)) {
     build.files.erase(build.files.begin() + 1, build.files.end());
     build.libraries.clear();
+    copied.copies_libraries = false;
     copied.is_in_place = mentions_origin(plugin.content);
   }
   const bool would_share =
@@ -64,6 +64,15 @@ PluginRefusal other_file(const PluginFile& file, std::string expected, std::stri
       {RefusalReason::ChangedSinceScan, std::move(expected), "other contents", std::move(help)}};
 }
 
+PluginRefusal other_libraries(const PluginFile& file, const BuildFiles& build) {
+  std::string names;
+  for (const auto& [name, index] : build.libraries) names += (names.empty() ? "" : ", ") + name;
+  return other_file(file, "the libraries of this build (" + names + ")",
+                    "this plugin loads its libraries from their own paths, so put the earlier "
+                    "libraries back; to change one, give it a new soname, and apply a plugin that "
+                    "links it");
+}
+
 std::variant<Plugin, PluginRefusal> load_from(const std::filesystem::path& path,
                                               const PluginFile& file) {
   auto loaded = load_plugin({.path = path, .facts = file.facts});
@@ -74,19 +83,22 @@ std::variant<Plugin, PluginRefusal> load_from(const std::filesystem::path& path,
 class IsolatedBuilds {
  public:
   std::variant<Plugin, PluginRefusal> load(const PluginFile& file) {
-    BuildFiles files = read_build(file.path);
-    if (!file.checksum.empty() && file.checksum != files.checksum())
+    const BuildFiles files = read_build(file.path);
+    const std::string build = files.identity(*file.facts);
+    if (!file.checksum.empty() && file.checksum != build)
       return other_file(file, "the file and the libraries that were tried", "repeat the command");
-    const std::string build = build_of(*file.facts, files.files.front().content);
     const std::lock_guard lock{mutex_};
     const auto known = builds_.find(build);
-    LoadedBuild copy = known == builds_.end() ? copy_build(std::move(files)) : known->second;
-    auto loaded = copy.is_in_place ? load_in_place(file, build) : load_from(copy.image, file);
+    LoadedBuild copy = known == builds_.end() ? copy_build(files) : known->second;
+    if (known == builds_.end() && !copy.copies_libraries && !files.has_installed_libraries())
+      return other_libraries(file, files);
+    auto loaded =
+        copy.is_in_place ? load_in_place(file, files, build) : load_from(copy.image, file);
     // A security policy may forbid executing the copy, or a run path may use more than $ORIGIN.
     if (const auto* const refusal = std::get_if<PluginRefusal>(&loaded);
         refusal != nullptr && refusal->grounds.reason == RefusalReason::LoadFailed &&
         !std::exchange(copy.is_in_place, true))
-      loaded = load_in_place(file, build);
+      loaded = load_in_place(file, files, build);
     if (Plugin* const plugin = std::get_if<Plugin>(&loaded)) {
       plugin->file = file.path;
       plugin->build = build;
@@ -103,7 +115,7 @@ class IsolatedBuilds {
   }
 
  private:
-  std::variant<Plugin, PluginRefusal> load_in_place(const PluginFile& file,
+  std::variant<Plugin, PluginRefusal> load_in_place(const PluginFile& file, const BuildFiles& files,
                                                     const std::string& build) {
     // For a path that it has loaded before, the dynamic linker would return the old code.
     if (const auto taken = paths_.find(file.path);
@@ -112,6 +124,8 @@ class IsolatedBuilds {
                         "this plugin is loaded from its own path, so give the new build another "
                         "file name, and remove the old file");
     }
+    if (!paths_.contains(file.path) && !files.has_installed_libraries())
+      return other_libraries(file, files);
     auto loaded = load_from(file.path, file);
     if (std::holds_alternative<Plugin>(loaded)) paths_[file.path] = build;
     return loaded;

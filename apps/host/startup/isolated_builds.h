@@ -17,16 +17,16 @@
 
 namespace parley {
 
-/// As load_plugins and load_plugin. A build that was loaded before keeps its libraries.
+/// As load_plugins and load_plugin.
 LoadedPlugins load_isolated(const PluginScan& scan, std::span<const PluginKey> wanted);
 /// Precondition: the file is a usable one of the user.
 std::variant<Plugin, PluginRefusal> load_isolated(const PluginFile& file);
 
 struct LoadedBuild {
-  std::filesystem::path original{};  ///< The plugin's bytes as they were read.
+  std::filesystem::path original{};  ///< The packed file (build_files.h) as it was read.
   std::filesystem::path image{};     ///< The relinked copy, or else `original`.
   bool is_in_place = false;          ///< The file itself is mapped instead of `image`.
-  std::string checksum{};            ///< Of its BuildFiles.
+  bool copies_libraries = true;      ///< If not, `image` gets the installed ones.
 };
 
 /// `build` is as in Plugin. Nullopt if this process has not loaded it.

@@ -2,6 +2,7 @@
 #include "apps/host/startup/node_plugins.h"
 
 #include "apps/assembly/plugin_uses.h"
+#include "apps/control/revision/library_pins.h"
 #include "apps/host/startup/pinned_builds.h"
 
 namespace parley {
@@ -38,7 +39,9 @@ Status NodePlugins::admit(const PluginFile& file, const Deployment& deployment) 
   if (one.empty()) return {};  // The file has gone, which the loader reports.
   const auto& [key, candidate] = *one.begin();
   const bool has_fallback = !kept_.is_empty() || stored_->applied;
-  if (tables_ == nullptr && (!has_fallback || kept_.has_copy(key, candidate.pin))) return {};
+  const bool has_run = kept_.has_copy(key, candidate.pin) ||
+                       kept_.has_copy(key, revision::without_libraries(candidate.pin));
+  if (tables_ == nullptr && (!has_fallback || has_run)) return {};
   return trials_.pass(file, candidate.pin.substr(file.facts->version.size() + 1), deployment);
 }
 

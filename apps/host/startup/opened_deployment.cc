@@ -64,7 +64,7 @@ std::string objections_to(const std::vector<PluginKey>& wanted, PluginScan& scan
     if (const auto why = missing_builds.find(plugin_key(kind, name)); why != missing_builds.end()) {
       lines += why->second + '\n';
     } else if (options.admit && file.load_copy) {
-      file.checksum = read_build(file.path).checksum();
+      file.checksum = read_build(file.path).identity(*file.facts);
       const Status admitted = options.admit(file, *reading.deployment);
       if (!admitted) lines += admitted.error().message + '\n';
     }

@@ -6,10 +6,10 @@
 
 #include "apps/assembly/plugin_uses.h"
 #include "apps/control/start/node_start.h"
+#include "apps/host/startup/build_files.h"
 #include "apps/host/startup/origin_mirror.h"
 #include "apps/host/startup/revision_reader.h"
 #include "core/loader/elf_note.h"
-#include "core/loader/plugin_file.h"
 
 namespace parley {
 namespace {
@@ -19,12 +19,19 @@ std::string key_of_file(const PluginFile& file) {
 }
 
 std::optional<KeptPlugins::Candidate> candidate_of(const PluginFile& file) {
-  const auto content = read_plugin_file(file.path);
-  const Bytes* const bytes = std::get_if<Bytes>(&content);
-  if (!file.facts || bytes == nullptr) return std::nullopt;
-  return KeptPlugins::Candidate{
-      revision::pin_of(file.facts->version, build_of(*file.facts, *bytes)),
-      std::string{find_program_text(*bytes)}, file.usable()};
+  if (!file.facts) return std::nullopt;
+  const BuildFiles build = read_build(file.path);
+  const Bytes& plugin = build.files.front().content;
+  if (plugin.empty()) return std::nullopt;
+  return KeptPlugins::Candidate{revision::pin_of(file.facts->version, build.identity(*file.facts)),
+                                std::string{find_program_text(plugin)}, file.usable()};
+}
+
+std::string stamp_of_code_file(const std::filesystem::path& file) {
+  struct stat found {};
+  if (::stat(file.c_str(), &found) != 0) return {};
+  return fmt::format("{} {} {} {}.{}\n", file.string(), found.st_ino, found.st_size,
+                     found.st_ctim.tv_sec, found.st_ctim.tv_nsec);
 }
 
 void put_in_place(PluginScan& scan, const std::string& key, PluginFile file) {
@@ -108,12 +115,11 @@ std::string stamp_of_plugins(const std::vector<std::filesystem::path>& directori
              directory, std::filesystem::directory_options::follow_directory_symlink, error};
          !error && at != decltype(at){}; at.increment(error)) {
       if (at.depth() > 0) at.disable_recursion_pending();
-      struct stat found {};
-      if (at->path().extension() != ".so" || ::stat(at->path().c_str(), &found) != 0) continue;
-      stamp += fmt::format("{} {} {} {}.{}\n", at->path().string(), found.st_ino, found.st_size,
-                           found.st_ctim.tv_sec, found.st_ctim.tv_nsec);
+      if (at->path().extension() == ".so") stamp += stamp_of_code_file(at->path());
     }
   }
+  for (const std::filesystem::path& library : private_libraries_seen())
+    stamp += stamp_of_code_file(library);
   return stamp;
 }
 

@@ -29,7 +29,7 @@ std::function<std::map<std::string, std::string>(PluginScan&)> pinned_builds(
 std::function<std::map<std::string, std::string>(PluginScan&)> running_builds(
     const std::filesystem::path& file, const std::vector<std::string>& nodes = {});
 
-/// Changes whenever a plugin file in these folders does. It reads no file.
+/// Changes whenever a plugin file in these folders, or a private library, does. It reads no file.
 std::string stamp_of_plugins(const std::vector<std::filesystem::path>& directories);
 
 }  // namespace parley

@@ -35,7 +35,8 @@ Bytes encoded_config(const Config& config) {
 }
 
 Bytes content_of_plugin(const Plugin& plugin) {
-  const std::filesystem::path copy = find_loaded_build(plugin.build).value_or(LoadedBuild{}).image;
+  const std::filesystem::path copy =
+      find_loaded_build(plugin.build).value_or(LoadedBuild{}).original;
   std::ostringstream content;
   content << std::ifstream{copy.empty() ? plugin.file : copy.string(), std::ios::binary}.rdbuf();
   return to_bytes(view_of(content.view()));
@@ -90,17 +91,6 @@ std::string failure_of_trial(const ChildReport& report) {
   return last.starts_with("it ") ? last : "it exited while " + stage;
 }
 
-/// A process loads each build once, so the build keeps the libraries that it had then.
-bool has_changed_libraries(const PluginFile& file, const std::string& build) {
-  const std::optional<LoadedBuild> loaded = find_loaded_build(build);
-  return loaded && loaded->checksum != file.checksum;
-}
-
-constexpr std::string_view changed_libraries =
-    "its libraries have changed since this node loaded this build, so a restart would run other "
-    "code than the node does; put the earlier libraries back, or give the plugin a new version "
-    "and apply it";
-
 ChildReport run_with_input(ChildRequest child, ByteView input) {
   child.input = ::memfd_create("trial", MFD_CLOEXEC);
   const bool is_ready =
@@ -120,20 +110,17 @@ Status PluginTrials::pass(const PluginFile& file, const std::string& build,
     return each.kind != kind || each.use->name != file.facts->name;
   });
   // A deployment names a compiled ADO by its source.
-  if (uses.empty() && !has_passed(file.checksum, build)) {
+  if (uses.empty() && !has_passed(build, build)) {
     if (Status tried = run(file, {.build = build}, deployment.data_dir); !tried) return tried;
-    passed_[file.checksum] = mapped_in_place().size();
+    passed_[build] = mapped_in_place().size();
   }
   for (const UsedPlugin& use : uses) {
     const auto [before, earlier] = running_use(running_.get(), use);
     const bool is_running = earlier != nullptr && earlier->build == build;
     revision::TrialRequest request{.build = build, .config = encoded_config(use.use->config)};
-    const std::string id = (earlier == nullptr ? "" : earlier->build) + ' ' + file.checksum + ' ' +
+    const std::string id = (earlier == nullptr ? "" : earlier->build) + ' ' + build + ' ' +
                            (use.object == nullptr ? "" : use.object->name) + ' ' +
                            std::string{text_of(request.config)};
-    if (is_running && has_changed_libraries(file, build) && warned_.insert(file.checksum).second)
-      log_warning("plugins",
-                  fmt::format("{}: {}", plugin_key(kind, use.use->name), changed_libraries));
     if ((is_running && before.use->config == use.use->config) || has_passed(id, build)) continue;
     if (use.object != nullptr) {
       request.members = use.object->membership.members;
@@ -185,8 +172,6 @@ Status PluginTrials::run(const PluginFile& file, revision::TrialRequest request,
     return Error{ErrorCode::Configuration,
                  fmt::format("{} ({}) {}", plugin, file.path.string(), why)};
   };
-  if (has_changed_libraries(file, request.build))
-    return refusal(fmt::format("cannot be applied: {}", changed_libraries));
   const std::filesystem::path program = this->program();
   std::error_code ignored;
   if (!std::filesystem::exists(program, ignored)) {

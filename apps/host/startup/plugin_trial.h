@@ -10,7 +10,6 @@
 #include <map>
 #include <memory>
 #include <optional>
-#include <set>
 #include <string>
 
 #include "apps/control/revision/field_codec.h"
@@ -26,7 +25,7 @@ struct TrialRequest {
   std::string build{};      ///< As in Plugin.
   std::string directory{};  ///< It is empty, and is deleted afterwards.
   Bytes config{};           ///< Empty: the plugin is only loaded.
-  Bytes earlier_file{};     ///< The running build as it is mapped; empty if there is none.
+  Bytes earlier_file{};     ///< The packed file of the running build; empty if there is none.
   Bytes earlier_config{};
   PrincipalSet members{};              ///< Of the object that a backend replicates,
   PrincipalSet clients{};              ///< and its gateways.
@@ -79,7 +78,6 @@ class PluginTrials {
   SnapshotSource snapshots_;
   /// By the running build, the new one and its settings: how many files were mapped in place then.
   std::map<std::string, std::size_t> passed_;
-  std::set<std::string> warned_;  ///< The checksums of running builds with changed libraries.
 };
 
 }  // namespace parley

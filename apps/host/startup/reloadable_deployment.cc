@@ -2,26 +2,21 @@
 #include "apps/host/startup/reloadable_deployment.h"
 
 #include <algorithm>
-#include <fstream>
 #include <set>
-#include <sstream>
 #include <utility>
 
 #include "apps/control/revision/plugin_pin.h"
 #include "apps/host/os/replace_file.h"
+#include "apps/host/startup/build_files.h"
 #include "apps/host/startup/isolated_builds.h"
-#include "core/loader/plugin_file.h"
 #include "core/loader/private_copy.h"
 #include "core/loader/sha256.h"
 
 namespace parley {
 namespace {
 
-/// All zeros if the file cannot be read.
 Digest digest_of_plugin(const std::filesystem::path& file) {
-  const std::variant<Bytes, RefusalGrounds> content = read_plugin_file(file);
-  const Bytes* bytes = std::get_if<Bytes>(&content);
-  return bytes == nullptr ? Digest{} : sha256(*bytes);
+  return sha256(read_build(file).packed());
 }
 
 }  // namespace
@@ -84,10 +79,8 @@ std::vector<std::filesystem::path> ReloadableDeployment::plugin_folders() const 
 Result<Bytes> ReloadableDeployment::content_of_build(const std::string& pin) const {
   for (const LoadedFile& file : files_) {
     if (revision::pin_of(file.plugin) != pin) continue;
-    std::ostringstream content;
-    content << std::ifstream{loaded_file_of_user(file.plugin), std::ios::binary}.rdbuf();
-    if (to_hex(sha256(view_of(content.view())).bytes) == revision::PluginPin::parse(pin).digest)
-      return to_bytes(view_of(content.view()));
+    Bytes content = read_build(loaded_file_of_user(file.plugin)).packed();
+    if (to_hex(sha256(content).bytes) == revision::PluginPin::parse(pin).digest) return content;
   }
   return Error{ErrorCode::Io, "the loaded code of a plugin cannot be read back"};
 }
