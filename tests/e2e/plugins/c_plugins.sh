@@ -51,7 +51,8 @@ for compiler in "${compilers[@]}"; do
   "$compiler" "${strict[@]}" -x c "$source/core/api/parley_c_plugin.h" -o header.so
   for name in "${names[@]}"; do
     "$compiler" "${strict[@]}" -o "my_plugins/$name.so" "$name/$name.c"
-    expect 0 '1..' plugins validate "my_plugins/$name.so"
+    # The suite of a backend takes seconds, so it runs only once, with the header of version 3.
+    [[ $name == small_raft ]] || expect 0 '1..' plugins validate "my_plugins/$name.so"
   done
   echo "ok: the templates, built with $compiler"
 done
