@@ -320,6 +320,7 @@ void KeptPlugins::drop_unused(const revision::Revision& revision) const {
     bool is_certain = true;
     const auto add = [&](const PluginPins& pins, bool is_present = false) {
       for (const auto& [key, pin] : pins) {
+        if (key == revision::all_pinned) continue;
         const Result<std::string> taken = taken_for(key, pin);
         is_certain = is_certain && taken.ok() && !pin.empty();
         // A rollback returns to the pinned build, and not to one that a restart took in its place.
