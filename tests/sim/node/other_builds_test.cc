@@ -25,7 +25,7 @@ class Founders final : private ClusterObserver {
         odd{static_cast<std::uint32_t>(seed % 3)},
         prng_(seed),
         tables_(simulator.sources()),
-        nodes(tables_, without_comparisons(draw_cluster(simulator, default_plan(), seed))) {
+        nodes(tables_, for_calls(draw_cluster(simulator, default_plan(), seed))) {
     nodes.add(*this);
     nodes.machine(odd).files.build = build;
     for (PrincipalId node{0}; node.value < 3; ++node.value) {
@@ -74,7 +74,8 @@ class Founders final : private ClusterObserver {
   PrincipalSet outvoted;
 
  private:
-  static SimulatedCluster::Setting without_comparisons(SimulatedCluster::Setting setting) {
+  static SimulatedCluster::Setting for_calls(SimulatedCluster::Setting setting) {
+    setting.service.proposes_settings = true;
     setting.service.compares_states = false;
     return setting;
   }
