@@ -122,10 +122,7 @@ bool LeaderWatch::on_beat(PrincipalId from, ByteView record, bool is_of_guest) {
     peer.patience = std::clamp(2 * peer.silence, peer.patience,
                                std::min(2 * peer.patience, peer_patience_ticks_max));
   }
-  // Callers can make a member campaign again and again. If its log is too short to win, the others
-  // must still get their turn.
-  const bool was_last = peer.beat.campaign > campaign_ && peer.beat.campaign == latest_campaign();
-  if (beat->campaign > peer.beat.campaign && members_.contains(from) && !was_last) leaderless_ = 0;
+  if (beat->campaign > peer.beat.campaign && members_.contains(from)) leaderless_ = 0;
   if (beat->term && from == named_) named_until_ = 0;
   if (beat->has_served && !beat->is_stalled) campaign_ = 0;
   peer.beat = *beat;
