@@ -14,6 +14,7 @@
 #include "apps/lab/conformance/effect_text.h"
 #include "apps/lab/conformance/equal_states.h"
 #include "apps/lab/conformance/hand_caller.h"
+#include "apps/lab/conformance/log_guarantees.h"
 #include "apps/lab/conformance/machine_network.h"
 #include "apps/lab/conformance/rehearsal.h"
 #include "apps/lab/conformance/stand_in_hash.h"
@@ -368,6 +369,9 @@ Findings check_backend(const Plugin& plugin, const SuiteObserver* observer) {
   Findings findings{observer};
   begin_rule(findings, rule_creates);
   if (!expect_created(findings, rule_creates, make(PrincipalId{0}) != nullptr)) return findings;
+  // These come first, because they name the cause of what the later checks see in calls.
+  if (const auto* const of_log = dynamic_cast<const LogBackendFactory*>(&factory))
+    check_log_guarantees(*of_log, config, findings);
   begin_rule(findings, rule_no_pull);
   check_calls(make, findings);
   begin_rule(findings, rule_recovery);
