@@ -171,6 +171,7 @@ mistake poll 's/send\(seat, to\)/send(seat, 64)/' 'a member that does not exist'
 mistake poll '/if \(seat->self != 0\) return/d' 'announce at a member that does not lead'
 mistake poll 's/ \|\| !\(self->missing & bit\(from\)\)//' 'not ok'
 mistake small_raft '/\.campaign =/d' 'expected a valid parley_c_backend.campaign'
+mistake small_raft 's/ && log->term\(log, index\) == self->term//' 'without the committed entry'
 sed 's/summary=/sumary=/' hit_counter/hit_counter.c >mistake.c
 gcc -shared -fPIC -I hit_counter -o my_plugins/hit_counter.so mistake.c
 expect 78 'line 5 of parley_c_manifest' config check hits.toml
