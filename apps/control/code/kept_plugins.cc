@@ -139,10 +139,8 @@ PluginPins KeptPlugins::rebuilt_for_start(const revision::Revision& stored,
         std::ranges::any_of(stored.documents, [&](const revision::Document& each) {
           return each.plugins.contains(entry.first) && each.plugins.at(entry.first) != entry.second;
         });
-    // An apply or a rollback has replaced this build, which a restart must not undo.
-    const bool was_replaced = !stored.is_first() && build != pin && has_copy(key, build);
     const bool is_other = taken && *taken != build && !adds_libraries_to(*taken, build);
-    if (is_other && !is_changing && !was_replaced) builds[key] = build;
+    if (is_other && !is_changing) builds[key] = build;
   }
   return builds;
 }

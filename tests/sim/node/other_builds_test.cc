@@ -211,7 +211,7 @@ TEST(RebuiltFileTest, ARestartTakesItOnlyIfItsKindReplaysNothing) {
   }
 }
 
-TEST(RebuiltFileTest, AnApplyOverrulesItAndARestartUndoesNoRollback) {
+TEST(RebuiltFileTest, AnApplyOverrulesItUntilTheNextRestart) {
   KeptBuild node{"authenticator"};
   EXPECT_EQ(node.apply('a', 'a'), 'a');
   EXPECT_EQ(node.restart('b'), 'b');
@@ -220,8 +220,17 @@ TEST(RebuiltFileTest, AnApplyOverrulesItAndARestartUndoesNoRollback) {
   EXPECT_EQ(node.restart('c'), 'c');
   EXPECT_EQ(node.apply('c', 'c'), 'c');
   EXPECT_EQ(node.apply('a', 'c'), 'a');  // A rollback.
-  EXPECT_EQ(node.restart('c'), 'a');
+  EXPECT_EQ(node.reload('c'), 'a');
+  EXPECT_EQ(node.restart('c'), 'c');
   EXPECT_EQ(node.apply('d', 'c'), '-');
+}
+
+TEST(RebuiltFileTest, ARestartTakesAFileThatTheNodeHasRunBefore) {
+  KeptBuild node{"authenticator"};
+  EXPECT_EQ(node.apply('a', 'a'), 'a');
+  for (const char file : {'b', 'c', 'b', 'a', 'c', 'b'}) EXPECT_EQ(node.restart(file), file);
+  EXPECT_EQ(node.apply('b', 'b'), 'b');
+  for (const char file : {'c', 'a', 'b'}) EXPECT_EQ(node.restart(file), file);
 }
 
 }  // namespace
