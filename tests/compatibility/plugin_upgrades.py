@@ -396,7 +396,7 @@ class UpgradeTest(CounterTest):
         plugin.install_edition(3)
         hosts.apply(0)
         hosts.apply(0, "--revision", str(first))
-        expect_after_restart(1, 2)
+        expect_after_restart(3, 2)
 
     def expect_founder_refused(self, options: list[str], reason: str, backend: str) -> None:
         hosts = self.hosts
@@ -549,6 +549,14 @@ class ExactCodeTest(HostsTest):
         self.put_library("own", fee % 4)
         self.hosts.start(1)
         self.expect_total_after_restarts()
+        # The kept copy of this one runs from a temporary folder, which no message may name.
+        self.install(text, *self.put_library("near", fee % 6), "-Wl,-rpath,$ORIGIN/../..")
+        self.expect_factor(6)
+        self.hosts.kill(1)
+        (self.hosts.folder / "libnear.so").unlink()
+        done = subprocess.run(self.hosts.command(1), capture_output=True, text=True, timeout=50)
+        self.assertRegex(done.stderr, r"data/r1/plugins.kept/object.meter.*libnear.so")
+        self.assertNotIn("parley-plugin-", done.stderr)
 
     def test_a_file_that_cannot_be_copied_is_upgraded_as_the_refusal_says(self) -> None:
         def install(library: str, factor: int, name: str, *options: str) -> None:

@@ -8,6 +8,7 @@
 
 #include "apps/host/startup/build_files.h"
 #include "apps/host/startup/mapped_libraries.h"
+#include "apps/host/startup/origin_mirror.h"
 #include "core/loader/plugin_file.h"
 #include "core/loader/private_copy.h"
 
@@ -161,6 +162,8 @@ LoadedPlugins load_isolated(const PluginScan& scan, std::span<const PluginKey> w
     if (std::ranges::find(wanted, key) == wanted.end()) continue;
     auto loaded = load_isolated(file);
     if (auto* const refusal = std::get_if<PluginRefusal>(&loaded)) {
+      refusal->file = without_mirrors(refusal->file.string());
+      refusal->grounds.found = without_mirrors(refusal->grounds.found);
       all.refusals.push_back(std::move(*refusal));
     } else {
       all.catalogue.add(std::get<Plugin>(std::move(loaded)));

@@ -48,6 +48,19 @@ class OriginMirrors {
     return mirrors_.at(kept).file;
   }
 
+  std::string with_real_paths(std::string text) {
+    const auto replace = [&](const std::string& from, const std::string& to) {
+      for (std::size_t at = 0; (at = text.find(from, at)) != std::string::npos; at += to.size())
+        text.replace(at, from.size(), to);
+    };
+    const std::lock_guard lock{mutex_};
+    for (const auto& [kept, mirror] : mirrors_) {
+      replace(mirror.file.string(), kept.string());
+      replace(mirror.root.string(), "");
+    }
+    return text;
+  }
+
  private:
   struct Mirror {
     std::filesystem::path root;
@@ -58,14 +71,22 @@ class OriginMirrors {
   std::map<std::filesystem::path, Mirror> mirrors_;
 };
 
+OriginMirrors& origin_mirrors() {
+  static OriginMirrors mirrors;
+  return mirrors;
+}
+
 }  // namespace
 
 std::filesystem::path with_libraries_of(const std::filesystem::path& folder,
                                         const std::filesystem::path& kept) {
-  static OriginMirrors mirrors;
   const auto content = read_plugin_file(kept);
   const Bytes* const bytes = std::get_if<Bytes>(&content);
-  return bytes != nullptr && mentions_origin(*bytes) ? mirrors.place(folder, kept) : kept;
+  return bytes != nullptr && mentions_origin(*bytes) ? origin_mirrors().place(folder, kept) : kept;
+}
+
+std::string without_mirrors(std::string text) {
+  return origin_mirrors().with_real_paths(std::move(text));
 }
 
 }  // namespace parley

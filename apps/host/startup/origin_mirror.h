@@ -6,6 +6,7 @@
 #pragma once
 
 #include <filesystem>
+#include <string>
 
 namespace parley {
 
@@ -13,5 +14,8 @@ namespace parley {
 /// none can be made.
 std::filesystem::path with_libraries_of(const std::filesystem::path& folder,
                                         const std::filesystem::path& kept);
+
+/// For messages: the text with the real path in place of each path into such a tree.
+std::string without_mirrors(std::string text);
 
 }  // namespace parley
