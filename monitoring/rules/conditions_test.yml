@@ -96,10 +96,10 @@ tests:
       - eval_time: 65m
         alertname: ParleyConditionPersists
         exp_alerts:
-          - exp_labels: { severity: warning, job: parley, condition: change_unfinished, remedy: "While the change runs, keep every node running. If it was abandoned, apply a corrected file." }
+          - exp_labels: { severity: warning, job: parley, condition: change_unfinished, remedy: "While the change runs, keep every node running. An automatic renewal needs nothing else. If parley status says that an apply was abandoned, apply a corrected file." }
             exp_annotations:
               summary: "the condition change_unfinished has held for an hour"
-              description: "While the change runs, keep every node running. If it was abandoned, apply a corrected file."
+              description: "While the change runs, keep every node running. An automatic renewal needs nothing else. If parley status says that an apply was abandoned, apply a corrected file."
               runbook_url: "/user/runbooks/alerts.html#parleyconditionpersists"
           - exp_labels: { severity: warning, job: parley, condition: versions_differ, remedy: "Finish the upgrade, one node at a time." }
             exp_annotations:

@@ -63,7 +63,7 @@ groups:
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="quota_full"}', labels: { cause: "Writes are refused at the memory quota", remedy: "Delete keys, or raise [resp] memory_quota." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="quota_near"}', labels: { cause: "Over 90 percent of the memory quota is used", remedy: "Delete keys, or raise [resp] memory_quota." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="member_missing"}', labels: { cause: "A member is missing", remedy: "Bring the missing member back before you stop another. If it runs, see why it is not ready. Replace it only if its disk is lost. If a change was abandoned, apply the file again." } }
-      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="change_unfinished"}', labels: { cause: "A change is unfinished", remedy: "While the change runs, keep every node running. If it was abandoned, apply a corrected file." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="change_unfinished"}', labels: { cause: "A change is unfinished", remedy: "While the change runs, keep every node running. An automatic renewal needs nothing else. If parley status says that an apply was abandoned, apply a corrected file." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="snapshots_differ"}', labels: { cause: "The snapshots differ", remedy: "Check that the plugin is deterministic; see docs/operating/comparison.md." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="backup_late"}', labels: { cause: "The backup is overdue", remedy: "Check the backup's disk and the node's log." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="clients_refused"}', labels: { cause: "New clients are refused", remedy: "Close idle connections, or raise [resp] clients_max and the limit on open files." } }
@@ -431,7 +431,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "parley apply has not finished its current step; steps left: {{ $value }}"
-          description: "Run parley apply again to see what it waits for, or cancel the change with --cancel. While the change runs, keep every node running. If it was abandoned, apply a corrected file."
+          description: "Run parley apply again to see what it waits for, or cancel the change with --cancel. While the change runs, keep every node running. An automatic renewal needs nothing else. If parley status says that an apply was abandoned, apply a corrected file."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleyapplystuck"
 
       - alert: ParleyRevisionRefused

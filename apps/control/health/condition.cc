@@ -108,15 +108,16 @@ constexpr ConditionRule rules_by_kind[] = {
     {ConditionKind::LinkCut, "link_cut", ConditionEffect::Degraded,
      "Check the network, the firewalls and the keys of both nodes."},
     // An object has fewer members than it should, or an apply has not added one yet. A standby that
-    // has taken a failed member's place counts as a member.
+    // has taken a failed member's place counts as a member. `parley status` also reports it while a
+    // node does not count a running member as working, as for a moment after that member's start.
     {ConditionKind::MemberMissing, "member_missing", ConditionEffect::Degraded,
      "Bring the missing member back before you stop another. If it runs, see why it is not ready. "
      "Replace it only if its disk is lost. If a change was abandoned, apply the file again."},
-    // An apply is running or was abandoned, or the file that the nodes follow with `parley run
-    // --follow` is not in effect.
+    // An apply or an automatic renewal is running or was abandoned, or the file that the nodes
+    // follow with `parley run --follow` is not in effect.
     {ConditionKind::ChangeUnfinished, "change_unfinished", ConditionEffect::Warning,
-     "While the change runs, keep every node running. If it was abandoned, apply a corrected "
-     "file."},
+     "While the change runs, keep every node running. An automatic renewal needs nothing else. "
+     "If parley status says that an apply was abandoned, apply a corrected file."},
     // A plugin's file differs from the build that the node runs.
     {ConditionKind::PluginNotApplied, "plugin_not_applied", ConditionEffect::Warning,
      "Run parley plan and parley apply, or put the running build back into the plugin folder."},

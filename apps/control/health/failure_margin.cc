@@ -79,6 +79,12 @@ void limit_margin(FailureMargin& margin, const FailureMargin& needed, const std:
 
 }  // namespace
 
+std::size_t failures_of_members(const Tables& tables, const ObjectEntry& object,
+                                std::size_t members) {
+  return stated_failures(tables, object, members)
+      .value_or(FaultTolerance::of_majority(members).failures);
+}
+
 std::optional<FailureMargin> failure_margin(const Tables& tables, PrincipalId self,
                                             const NodeHealth& health, InstanceId instance) {
   const InstanceHealth* const watched = health.find(instance);

@@ -22,6 +22,10 @@ struct FailureMargin {
   PrincipalSet relies_on{};         ///< The nodes that were counted as working.
 };
 
+/// How many of so many members of the object may fail, while all of them work.
+std::size_t failures_of_members(const Tables& tables, const ObjectEntry& object,
+                                std::size_t members);
+
 /// Nullopt unless the instance is an object, and `self` is one of its members or gateways.
 std::optional<FailureMargin> failure_margin(const Tables& tables, PrincipalId self,
                                             const NodeHealth& health, InstanceId instance);

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <set>
 
+#include "apps/control/status/tolerance.h"
 #include "apps/text/quantity.h"
 
 namespace parley::dashboard {
@@ -164,6 +165,17 @@ void add_redundancy_faults(const ClusterStatus& status, Conditions& out) {
   }
 }
 
+/// An operator stops the next node once the cluster is healthy, so a reduced tolerance degrades it
+/// even if no other condition gives the cause.
+void add_tolerance_faults(const ClusterStatus& status, Conditions& out) {
+  for (const InstanceStatus& instance : status.instances) {
+    const std::string why = instance.is_spare() ? "" : tolerance_shortfall(instance, status.nodes);
+    if (why.empty()) continue;
+    out.push_back(
+        {ConditionKind::MemberMissing, instance.name, "In " + instance.name + ", " + why + "."});
+  }
+}
+
 /// The faults for which ready nodes turn clients or peers away.
 void add_service_faults(const ClusterStatus& status, Conditions& out) {
   std::vector<std::string> expired;
@@ -238,6 +250,7 @@ Conditions cluster_conditions(const ClusterStatus& status) {
   add_replica_faults(status, conditions);
   add_service_faults(status, conditions);
   add_redundancy_faults(status, conditions);
+  if (conditions.empty()) add_tolerance_faults(status, conditions);
   add_warnings(status, conditions);
   return conditions;
 }

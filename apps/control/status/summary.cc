@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "apps/control/status/cluster_conditions.h"
+#include "apps/control/status/tolerance.h"
 #include "apps/text/quantity.h"
 
 namespace parley::dashboard {
@@ -76,19 +77,6 @@ void add_view(InstanceStatus& instance, const std::string& node, const InstanceV
   add_groups(instance.groups, view.groups);
 }
 
-/// The least figure counts. Pings may not have noticed yet that a node has stopped answering.
-void add_tolerance(InstanceStatus& instance, const InstanceView& view,
-                   const std::vector<NodeStatus>& nodes) {
-  if (!view.available || view.tolerance.failures < 0) return;
-  const std::int64_t lost = std::ranges::count_if(nodes, [&](const NodeStatus& node) {
-    return !node.answers() && std::ranges::count(view.relies_on, node.name) > 0;
-  });
-  const std::int64_t failures = std::max<std::int64_t>(view.tolerance.failures - lost, 0);
-  if (instance.tolerance.failures >= 0 && instance.tolerance.failures <= failures) return;
-  instance.tolerance = view.tolerance;
-  instance.tolerance.failures = failures;
-}
-
 /// Replaces what single replicas of a Byzantine backend have claimed.
 void keep_corroborated(InstanceStatus& instance, const std::vector<NodeStatus>& nodes) {
   std::vector<std::pair<const std::string*, const InstanceView*>> views;
@@ -156,7 +144,6 @@ void summarize_instance(InstanceStatus& instance, const std::vector<NodeStatus>&
     for (const InstanceView& view : node.report->instances) {
       if (view.name != instance.name) continue;
       add_view(instance, node.name, view);
-      add_tolerance(instance, view, nodes);
       if (view.role == "suspended" && view.comparison.outcome == "different" &&
           is_trusted_about(instance, node.name))
         unrepaired = &view.comparison;
@@ -164,7 +151,7 @@ void summarize_instance(InstanceStatus& instance, const std::vector<NodeStatus>&
   }
   if (unrepaired != nullptr) instance.comparison = *unrepaired;
   if (!instance.clients.empty()) keep_corroborated(instance, nodes);
-  if (!instance.available) instance.tolerance = {};
+  if (instance.available) instance.tolerance = least_tolerance(instance, nodes);
   std::ranges::sort(instance.groups, [](const Group& left, const Group& right) {
     return std::pair{right.level, left.position} < std::pair{left.level, right.position};
   });

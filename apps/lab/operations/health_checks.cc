@@ -1,4 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
+#include "apps/control/health/failure_margin.h"
 #include "apps/control/status/status_reporter.h"
 #include "apps/control/status/summary.h"
 #include "apps/lab/run/workloads.h"
@@ -46,7 +47,7 @@ class HealthChecks final : public Workload {
     }
     is_healthy_ = status.health >= dashboard::ClusterHealth::Partial;
     if (status.health != dashboard::ClusterHealth::Healthy) return;
-    if (const std::string fault = fault_of_cluster(*observer); !fault.empty())
+    if (const std::string fault = fault_of_cluster(*observer, status); !fault.empty())
       run_.violate(Violation{"healthy_is_true", "expected " + run_.name(*observer) +
                                                     " not to call the cluster healthy, because " +
                                                     fault});
@@ -70,9 +71,9 @@ class HealthChecks final : public Workload {
   }
 
   /// By the kernels, the disks and the operator's file. Empty: there is none.
-  std::string fault_of_cluster(PrincipalId observer) {
-    const Deployment& deployment = run_.nodes.tables_of(observer).deployment;
-    for (const ObjectEntry& object : deployment.objects) {
+  std::string fault_of_cluster(PrincipalId observer, const dashboard::ClusterStatus& status) {
+    const Tables& tables = run_.nodes.tables_of(observer);
+    for (const ObjectEntry& object : tables.deployment.objects) {
       // During a change, nodes start and stop instances at different times.
       if (run_.latest.step() != nullptr || run_.current->instance(object.instance) == nullptr ||
           !run_.votes(observer, object.instance))
@@ -84,6 +85,14 @@ class HealthChecks final : public Workload {
       for (const PrincipalId member : (members - run_.faulty).members()) {
         if (!run_.votes(member, object.instance) || run_.storage.is_stray(member))
           return run_.name(member) + " does not vote in " + object.name;
+      }
+      const auto due =
+          static_cast<std::int64_t>(failures_of_members(tables, object, members.size()));
+      for (const dashboard::InstanceStatus& shown : status.instances) {
+        const dashboard::Tolerance& tolerance = shown.tolerance;
+        if (shown.name == object.name && tolerance.limited_by.empty() && tolerance.failures >= 0 &&
+            tolerance.failures < due)
+          return object.name + " tolerates " + dashboard::tolerance_in_words(tolerance);
       }
       for (const revision::PlanStep& step : run_.latest.steps) {
         if (step.kind == revision::StepKind::AddMember && step.instance == object.instance &&

@@ -218,6 +218,38 @@ TEST(SummaryTest, TheLeastToleranceOfTheServingNodesCounts) {
   EXPECT_EQ(with(NodeState::Stale, tolerating(2)), 1) << "r1 has not noticed the failure yet";
 }
 
+TEST(SummaryTest, AHealthyObjectToleratesAsManyFailuresAsItsMembersShould) {
+  using Names = std::vector<std::string>;
+  const auto counting = [](const std::string& name, const Names& working) {
+    return node(name, NodeState::Ready,
+                {.role = "follower",
+                 .available = true,
+                 .leader = "r1",
+                 .tolerance = {working.size() == 3 ? 1 : 0},
+                 .relies_on = working});
+  };
+  struct Case {
+    Names first, second, third;
+    std::int64_t failures;
+    std::string fault;
+  };
+  const Names all{"r1", "r2", "r3"};
+  const Names with_r2{"r1", "r2"};
+  const Names with_r3{"r1", "r3"};
+  const std::string fault = " In kv, r2 does not count r3 as a working member.";
+  // r2 has just restarted. It reaches both peers, whose pings are older, or it reaches only r1.
+  for (const Case& each :
+       {Case{all, all, all, 1, ""}, Case{with_r3, all, with_r3, 1, ""},
+        Case{all, with_r2, with_r3, 0, fault},
+        Case{with_r3, with_r2, with_r3, 0, " In kv, r1 does not count r2 as a working member."}}) {
+    const ClusterStatus status = summarized(
+        {counting("r1", each.first), counting("r2", each.second), counting("r3", each.third)});
+    EXPECT_EQ(status.summary, "3 of 3 nodes are ready." + each.fault);
+    EXPECT_EQ(status.instances[0].tolerance.failures, each.failures) << status.summary;
+    EXPECT_EQ(status.health == ClusterHealth::Healthy, each.failures == 1) << status.summary;
+  }
+}
+
 TEST(SummaryTest, ReadyNodesAreNotHealthyWithAVacancyOrACutLink) {
   const ClusterStatus vacant = summarized(
       {node("r1", NodeState::Ready, {.available = true, .leads = true, .vacancies = 1})});
