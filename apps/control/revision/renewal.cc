@@ -32,7 +32,8 @@ std::string renewal_obstacle(const ObjectEntry& object, const PrincipalSet& memb
                               damaged_hosts(object, survey);
   if (intact.size() < (object.is_byzantine() ? members.size() - faulty_max(members.size())
                                              : majority(members.size())))
-    return "too few of its members are intact";
+    return object.is_byzantine() ? "too few of its members are intact"
+                                 : "too few of its members are intact, so run `parley recover`";
   return DefinedObject{object, *object.plugins}.immovable_because();
 }
 
