@@ -200,11 +200,11 @@ void Raft::on(LogHost& log, PrincipalId from, const Appended& reply) {
   }
   // Committed entries are equal in all logs, so the leader starts again after the follower's. One
   // lost message causes many refusals, and only the first of them counts.
-  const std::uint64_t restart = std::max(index, log.compacted());
-  if (reply.attempt != progress.attempt || restart == progress.sent) return;
+  if (reply.attempt != progress.attempt) return;
   ++progress.attempt;
-  progress.sent = restart;
-  contact(log, from);
+  progress.sent = std::max(index, log.compacted());
+  // A follower that refuses the same again is waiting for a state, so the next tick is soon enough.
+  if (std::exchange(progress.restarted, progress.sent) != progress.sent) contact(log, from);
 }
 
 void Raft::advance_commit(LogHost& log) {
@@ -230,7 +230,8 @@ void Raft::encode(StateWriter& out) const {
   out.varint(progress_.size());
   for (const auto& [follower, progress] : progress_) {
     out.principal(follower);
-    for (const std::uint64_t number : {progress.sent, progress.matched, progress.attempt})
+    for (const std::uint64_t number :
+         {progress.sent, progress.matched, progress.attempt, progress.restarted})
       out.varint(number);
   }
 }

@@ -37,9 +37,10 @@ class Raft final : public LogProtocol {
 
   /// What a leader knows about one follower.
   struct Progress {
-    std::uint64_t sent = 0;     ///< The last entry that is on its way.
-    std::uint64_t matched = 0;  ///< The follower has the leader's log up to here.
-    std::uint64_t attempt = 0;  ///< Counts how often `sent` went back.
+    std::uint64_t sent = 0;                ///< The last entry that is on its way.
+    std::uint64_t matched = 0;             ///< The follower has the leader's log up to here.
+    std::uint64_t attempt = 0;             ///< Counts how often `sent` went back,
+    std::uint64_t restarted = UINT64_MAX;  ///< and this is where it went last.
   };
 
   // Elections.
