@@ -122,7 +122,7 @@ Config with_snapshots_after(std::int64_t bytes) {
   return Config{{{"snapshot_after", ConfigValue{bytes}}}};
 }
 
-TEST(StateTransferTest, ALaggingMemberSurvivesACrashAtEachStepOfItsCatchUp) {
+TEST(RunnerCatchUpTest, ALaggingMemberSurvivesACrashAtEachStepOfItsCatchUp) {
   const std::pair<const char*, Config> backends[] = {
       {raft_plugin, with_snapshots_after(16)},
       {paxos, Config{{{"KEEP", ConfigValue{std::int64_t{2}}}}}}};
