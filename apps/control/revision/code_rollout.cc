@@ -5,6 +5,7 @@
 #include <set>
 
 #include "apps/assembly/plugin_uses.h"
+#include "apps/control/revision/library_pins.h"
 
 namespace parley::revision {
 namespace {
@@ -197,7 +198,8 @@ std::vector<std::string> RolloutPlanner::warnings() const {
   for (const auto& entry : running_.plugins) {
     const auto differs = [&](const auto& node) {
       const PluginPins& builds = node.second.plugins;
-      return builds.contains(entry.first) && builds.at(entry.first) != entry.second;
+      return builds.contains(entry.first) && builds.at(entry.first) != entry.second &&
+             !adds_libraries_to(builds.at(entry.first), entry.second);
     };
     if (std::ranges::any_of(survey_.local, differs))
       lines.push_back("the nodes run different builds of " + entry.first);
