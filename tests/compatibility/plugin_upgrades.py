@@ -486,8 +486,7 @@ class ExactCodeTest(HostsTest):
             for old in (self.hosts.home(index) / "plugins").iterdir():
                 old.unlink()
         self.hosts.install_meter(NODES, *macros, source, *options)
-        for index in NODES:
-            built = self.hosts.home(index) / "plugins/meter.so"
+        for built in (self.hosts.home(index) / "plugins/meter.so" for index in NODES):
             built.rename(built.with_name(name))
 
     def expect_factor(self, factor: int, *words: str) -> int:
