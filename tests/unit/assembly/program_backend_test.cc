@@ -226,7 +226,8 @@ TEST_P(RunnerTest, WritesDuringASnapshotSurviveACrashAtEachOfItsSteps) {
     replicas_.run_ticks(20);
     EXPECT_EQ(replicas_.count_at(r1), std::to_string(total));
   }
-  EXPECT_GT(steps, 3);
+  // The snapshot of a log backend lacks the large value, because that is applied.
+  EXPECT_GT(steps, replicas_.runner(r1).role_machine() == nullptr ? 2 : 3);
 }
 
 constexpr const char* first_paxos = "/tests/fixtures/release_0_1_0/multi_paxos.mommie";
