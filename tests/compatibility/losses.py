@@ -182,6 +182,20 @@ class LossTest(CounterTest):
             self.await_log(index, "added to it later has called")
             self.assertEqual(hosts.log(index).count("object kv: history"), 1)
 
+    def test_a_late_node_helps_to_found_the_objects_that_its_neighbours_could_not(self) -> None:
+        hosts = self.hosts
+        hosts.members = [0, 1, 2, 3]
+        hosts.tables = table("small", "'kv'").replace("'replicas'", "['r0', 'r1', 'r2']")
+        hosts.write()
+        for index in hosts.members:
+            file = hosts.home(index) / "kv.toml"
+            file.write_text(file.read_text().replace("data_dir = 'data'", "data_dir = '../data'"))
+        hosts.parley(0, "keys gen")
+        hosts.start(0, 1)
+        wait_until("r0 knows a history", (hosts.folder / "data/r0/cluster.known").exists, 60)
+        hosts.start(2, 3)
+        hosts.expect(3, "SET first 1", "OK")
+
     def test_a_founder_that_reaches_only_one_peer_joins(self) -> None:
         hosts = self.hosts
         hosts.deployment = ", founding = 'all'"

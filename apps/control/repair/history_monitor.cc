@@ -24,6 +24,19 @@ PrincipalSet foreign_peers_of(const Node& node) {
   return exchange == nullptr ? PrincipalSet{} : exchange->foreign_peers();
 }
 
+/// Nodes that start early may found some objects of a new cluster, and need this node for the
+/// others. It then takes part, but waits for all hosts, so the neighbour must say what it holds.
+bool may_be_founding(const FilePath& neighbour, const Deployment& deployment) {
+  const auto has_other_quorum = [&](const ObjectEntry& object) {
+    const ObjectEntry& first = deployment.objects.front();
+    return object.hosts() != first.hosts() || object.membership.members != first.membership.members;
+  };
+  const Result<revision::Revision> stored = latest_revision({neighbour});
+  return std::ranges::any_of(deployment.objects, has_other_quorum) && stored &&
+         stored->is_first() &&
+         std::ranges::count(deployment.principals, neighbour.filename(), &PrincipalEntry::name) > 0;
+}
+
 }  // namespace
 
 const histories::ObjectHistory* history_on(const Node& node, InstanceId instance) {
@@ -57,6 +70,10 @@ void HistoryMonitor::prepare(Boot& boot) {
   const Deployment& deployment = environment_.tables().deployment;
   if (!is_known && deployment.revision == 0)
     data_beside_ = data_beside(directory, deployment, environment_.self());
+  if (!data_beside_.empty() && may_be_founding(data_beside_, deployment)) {
+    data_beside_ = {};
+    if (boot.founding == Founding::ByMajority) boot.founding = Founding::ByAll;
+  }
   knows_of_growth_ = !is_known && deployment.revision == 0 &&
                      records::Record{directory, records::Kind::GrownCluster}.exists();
   // With damaged storage, the node also tells empty peers that the cluster is not new.

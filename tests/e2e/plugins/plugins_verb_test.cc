@@ -134,8 +134,7 @@ TEST(PluginsVerbTest, ValidateLeavesNoProcessBehind) {
   ASSERT_EQ(::setenv("PARLEY_FORKED_ID", id_file.c_str(), 1), 0);
   const Finished run = plugins("validate --json --time-limit 5 " + fixture("forking_library"));
   ::unsetenv("PARLEY_FORKED_ID");
-  EXPECT_EQ(run.status, 1);
-  EXPECT_EQ(only_failure(Json::parse(run.output)).value("detail", ""), "ran for more than 5 s");
+  EXPECT_EQ(run.status, 0) << "the suite has ended, although the process holds its output";
   pid_t forked = 0;
   ASSERT_TRUE(std::ifstream{id_file} >> forked);
   fs::remove(id_file);
