@@ -240,7 +240,7 @@ class FirstStepsTest(unittest.TestCase):
 
     def test_a_refused_start_leaves_nothing(self) -> None:
         for options, cause in (
-            (["raft"], "'multi_paxos'"),
+            (["zab"], "'multi_paxos'"),
             (["single_paxos"], "log"),
             (["absent.mommie"], "absent.mommie"),
             (["pbft", "--nodes", "3"], "at least 4"),
