@@ -203,7 +203,8 @@ class LossTest(CounterTest):
         hosts.parley(0, "keys gen")
         for index, peer in ((1, 2), (2, 1)):
             file = hosts.home(index) / "kv.toml"
-            file.write_text(file.read_text().replace(f":{hosts.links[peer]}'", f":{hosts.links[4]}'"))
+            right, unused = (f":{hosts.links[each]}'" for each in (peer, 4))
+            file.write_text(file.read_text().replace(right, unused))
         hosts.start(0, 2)
         self.await_log(0, "has none from r1")
         hosts.start(1)

@@ -235,6 +235,14 @@ PrincipalSet LeaderWatch::heard() const {
   return all & members_;
 }
 
+bool LeaderWatch::must_await_turn(std::uint64_t slots) const {
+  constexpr std::uint64_t callers_campaigns_max = 32;
+  const bool is_behind = std::ranges::any_of(peers_, [&](const auto& each) {
+    return is_heard_member(each.first, each.second) && each.second.beat.slots > slots;
+  });
+  return campaign_ >= (is_behind ? 1 : callers_campaigns_max);
+}
+
 PrincipalSet LeaderWatch::former_members() const {
   PrincipalSet nodes;
   for (const auto& [id, peer] : peers_) {

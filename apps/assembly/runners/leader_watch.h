@@ -105,8 +105,9 @@ class LeaderWatch {
   std::optional<PrincipalId> best_follower(const PrincipalSet& among,
                                            std::uint64_t committed_min) const;
   PrincipalSet peers() const { return members_ - PrincipalSet{self_}; }
-  /// Whether this member has campaigned since a leader last served.
-  bool has_campaigned() const { return campaign_ > 0; }
+  /// Whether a caller may no longer make this member campaign. Each campaign postpones the turns of
+  /// the others, so a member that seems unable to win stops until a leader has served.
+  bool must_await_turn(std::uint64_t slots) const;
   bool is_member() const { return members_.contains(self_); }
   /// The responsive nodes that take themselves for members, and are none.
   PrincipalSet former_members() const;

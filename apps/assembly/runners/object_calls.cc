@@ -44,8 +44,7 @@ void ObjectRole::on_pull(const Submit& submit, Effects& effects) {
     return;
   }
   pulls_.push_back({{submit.request}, call->with_state, moves_owner});
-  // Each campaign postpones the turns of the others, and this member may be unable to win.
-  const bool awaits_turn = has_latest_rules_ && watch_ && watch_->has_campaigned();
+  const bool awaits_turn = has_latest_rules_ && watch_ && watch_->must_await_turn(slots_held());
   if (leader_) {
     serve_pulls(effects);
   } else if ((moves_owner && !awaits_turn) || !watch_) {

@@ -28,7 +28,7 @@ Plan duelling_leaders() {
 }
 
 TEST(RaftMistakesTest, EachIsFound) {
-  constexpr std::uint64_t seeds_max = 1'000;
+  constexpr std::uint64_t seeds_max = 300;
   const Plan plan = duelling_leaders();
   const SimulateOptions options{.digest = false};
   std::uint64_t seeds_needed = 0;
@@ -36,12 +36,14 @@ TEST(RaftMistakesTest, EachIsFound) {
        {"CountsEarlierTerm", "VotesForOutdatedLog", "SkipsConsistencyCheck", "VotesTwice"}) {
     const SimulatedDeployment lab = changing_cluster(
         {"apply/raft"}, options, {}, build_root() + "/tests/mutations/" + mistake + "/raft.so");
-    std::optional<Violation> found;
+    std::string check;
     std::uint64_t seed = 0;
-    while (!found && seed < seeds_max) found = lab.simulator->run(plan, ++seed).violation;
-    const std::string check = found ? found->invariant : "nothing";
+    while (check != "agreement" && check != "log_rules") {
+      ASSERT_LE(++seed, seeds_max) << mistake;
+      const std::optional<Violation> found = lab.simulator->run(plan, seed).violation;
+      check = found ? found->invariant : "";
+    }
     std::cout << mistake << ": " << check << " at seed " << seed << '\n';
-    EXPECT_TRUE(check == "agreement" || check == "log_rules" || check == "linearizable") << mistake;
     seeds_needed = std::max(seeds_needed, seed);
   }
   const SimulatedDeployment right = changing_cluster({"apply/raft"}, options);
