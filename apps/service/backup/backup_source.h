@@ -18,8 +18,8 @@ struct BackupSource {
   const ObjectEntry* entry = nullptr;
   /// The committed state, which has marks. Null while there is none that clients can see.
   const SessionObject* state = nullptr;
-  std::string_view refusal{};  ///< Why there will be none, if the operator should know.
-  std::uint64_t entries = 0;   ///< As in LogPosition.
+  std::string refusal{};      ///< Why there will be none, if the operator should know.
+  std::uint64_t entries = 0;  ///< As in LogPosition.
   bool has_timestamps = false;
   Duration clock_offset{};  ///< Of the time since 1970 over the driver's monotonic clock.
 };
