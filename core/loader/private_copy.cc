@@ -43,7 +43,9 @@ std::filesystem::path private_copy(const std::filesystem::path& file) {
   static std::map<std::string, std::filesystem::path> copies;
   const std::lock_guard lock{mutex};
   std::filesystem::path& copy = copies[to_hex(sha256(*bytes).bytes)];
-  if (copy.empty() && !write_memory_file(copy = new_memory_file(file), *bytes)) copy.clear();
+  if (!copy.empty()) return copy;
+  copy = new_memory_file(file);
+  if (!write_memory_file(copy, *bytes)) copy.clear();
   return copy;
 }
 

@@ -28,6 +28,7 @@ bool library_needs_own_path(const BuildFile& file) {
 /// The path of the plugin's relinked copy. Empty if the system allows no copy.
 std::filesystem::path relinked_copies(const BuildFiles& build) {
   std::vector<std::filesystem::path> copies;
+  copies.reserve(build.files.size());
   for (const BuildFile& file : build.files) copies.push_back(new_memory_file(file.path));
   std::map<std::string, std::string> paths;
   for (const auto& [name, index] : build.libraries) paths[name] = copies[index];
