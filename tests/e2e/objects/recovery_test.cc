@@ -346,6 +346,10 @@ TEST(ConflictTest, AReturningNodeKeepsItsEntriesAndRaisesTheAlert) {
   EXPECT_TRUE(cluster.logs("r1", "It has voted since"));
   EXPECT_TRUE(cluster.exports("r1", "parley_history_conflict{instance=\"kv\"} 1"));
   EXPECT_EQ(cluster.get("r1", "/readyz").status, 503);
+  EXPECT_TRUE(eventually([&] {
+    return run_parley("status " + cluster.file()).output.find("on r1 contradict those of a peer") !=
+           std::string::npos;
+  }));
   cluster.stop_all();
   const std::string state = cluster.folder() / "r1.state";
   const Finished salvage = run_parley("objects salvage " + cluster.file() + " kv " +

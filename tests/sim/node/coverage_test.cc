@@ -27,7 +27,9 @@ constexpr auto rare_notes = std::to_array<std::string_view>({
     "condition_quota_near",   // Only Redis clients that are alone fill a store.
     "condition_data_lost",    // The node exits within milliseconds.
     "condition_backup_late",  // No fault lasts for so long.
-    "node_program_upgraded", "node_program_upgraded_at_start",  // all_kinds.sh reaches them.
+    // It takes a rollback that no running peer can expose. ConflictTest stages one on processes.
+    "condition_entries_conflict", "node_program_upgraded",
+    "node_program_upgraded_at_start",  // all_kinds.sh reaches them.
     // lost_majority_test.cc reaches these.
     "node_provisional_store_stopped", "node_generation_entered", "node_member_readmitted",
     "node_copy_evicted",             // It needs two large copies and too little memory for both.
