@@ -192,7 +192,8 @@ class LossTest(CounterTest):
             file.write_text(file.read_text().replace("data_dir = 'data'", "data_dir = '../data'"))
         hosts.parley(0, "keys gen")
         hosts.start(0, 1)
-        wait_until("r0 knows a history", (hosts.folder / "data/r0/cluster.known").exists, 60)
+        records = [hosts.folder / "data/r0" / name for name in ("cluster.known", "histories")]
+        wait_until("r0 knows a history", lambda: any(each.exists() for each in records), 60)
         hosts.start(2, 3)
         hosts.expect(3, "SET first 1", "OK")
 
