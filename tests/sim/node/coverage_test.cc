@@ -186,6 +186,9 @@ TEST(NodeCoverageTest, ANodeOnAnotherClustersDirectoryWritesNoRestorableBackup) 
     EXPECT_FALSE(run.violation) << seed << ": " << run.violation->message;
     EXPECT_TRUE(run.notes.contains("node_foreign_peer_met")) << seed;
   }
+  // This seed found the fault too, although its node meets no foreign peer with today's timing.
+  const RunReport run = lab.simulator->run(node_plan(), 317);
+  EXPECT_FALSE(run.violation) << run.violation->message;
 }
 
 // In these seeds, a late member and an emptied one had the same rebuilt file.
