@@ -254,7 +254,7 @@ class ObjectRole : public ReplicaRunner, public DirectBackend, public Observable
   PlannedElection election_{};
   bool has_latest_rules_ = false;  ///< Those of cluster version 7.
   bool is_legacy_ = false;         ///< See act_as_earlier_release.
-  bool starting_ = false;          ///< Whatever the role tells may be of an earlier life.
+  bool starting_ = false;          ///< Its outputs may be of an earlier incarnation.
   bool calls_timer_runs_ = false;
 };
 

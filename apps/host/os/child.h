@@ -32,7 +32,7 @@ struct ChildRequest {
 
 ChildReport run_child(const ChildRequest& request);
 
-/// For a child that is about to run a stranger's code. The child is killed when its parent dies.
+/// For a child that is about to run third-party code. The child is killed when its parent dies.
 /// Nothing that it starts can leave its process group, and so escape the limits, unless the system
 /// has no seccomp filters.
 void confine_to_parent();

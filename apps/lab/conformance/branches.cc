@@ -73,7 +73,7 @@ class Ledger {
   /// What was refused before it could be pushed.
   void refused(const Attempt& attempt) { refused_.push_back(attempt.method); }
 
-  void judge() {
+  void check_outcomes() {
     std::set<Bytes> decided;
     for (const auto& [position, method] : network_.decided()) {
       decided.insert(to_bytes(method.view()));
@@ -140,7 +140,7 @@ void run_order(const BackendSubject& subject, const std::vector<std::size_t>& or
     if (call == 2) ledger.pushed(attempts[who], outcome);
   }
   network.deliver_all();
-  ledger.judge();
+  ledger.check_outcomes();
 }
 
 void check_orders(const BackendSubject& subject, Breaches& broken) {
@@ -172,7 +172,7 @@ class SharedMember {
     }
     network_.deliver_all();
     take_replies();
-    ledger_.judge();
+    ledger_.check_outcomes();
   }
 
  private:
