@@ -40,6 +40,14 @@ Bytes IdentityGuard::claim() const {
   return bytes;
 }
 
+bool IdentityGuard::has_empty_object() const {
+  const Node& kernel = environment_.kernel();
+  return std::ranges::any_of(kernel.tables().deployment.objects, [&](const ObjectEntry& object) {
+    const histories::ObjectHistory* const history = history_on(kernel, object.instance);
+    return history != nullptr && history->state().stage == histories::Stage::Empty;
+  });
+}
+
 bool IdentityGuard::is_vouched_for() const {
   if (has_lost_vote_) return false;
   const Node& kernel = environment_.kernel();

@@ -22,6 +22,8 @@ class IdentityGuard {
   Bytes claim() const;
   /// Of the durable objects that the node hosts.
   const HistoryIds& histories() const { return histories_; }
+  /// Whether one of the node's objects has no history yet.
+  bool has_empty_object() const;
   /// As in Abstention::review.
   bool is_vouched_for() const;
   /// Whether the node has started with the marker that it has lost its vote (revision_file.h).

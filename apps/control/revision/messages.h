@@ -87,6 +87,7 @@ struct Survey {
   std::map<PrincipalId, std::uint64_t> memory_free_bytes{};
   std::map<PrincipalId, LocalFacts> local{};  ///< Without the nodes of release 0.3.0.
   bool is_stuck = false;                      ///< Of the change in progress (stall_watch.h).
+  bool awaits_founding = false;  ///< This node is empty, and no node has reported a history.
 };
 
 Bytes encode_registry_message(const RegistryMessage& message);

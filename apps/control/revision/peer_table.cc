@@ -81,6 +81,14 @@ void PeerTable::record_histories(Revision& next, const PrincipalSet& live) const
   });
 }
 
+bool PeerTable::knows_history(const PrincipalSet& live) const {
+  return std::ranges::any_of(heard_, [&](const auto& each) {
+    const std::optional<Standing>& standing = each.second.report.standing;
+    // A node of release 0.3.0 reports no histories, although it may have some.
+    return live.contains(each.first) && (!standing || !standing->histories.empty());
+  });
+}
+
 const PeerReport* PeerTable::report_of(PrincipalId node, std::uint64_t version) const {
   const auto found = heard_.find(node);
   if (found == heard_.end() || found->second.report.version != version) return nullptr;

@@ -28,6 +28,8 @@ class PeerTable {
   /// Adds the ids on which a majority of an object's members agrees. A revision begins to record
   /// ids only when the `live` nodes include all that have to decode it.
   void record_histories(Revision& next, const PrincipalSet& live) const;
+  /// Whether one of the `live` nodes may have the data of a history.
+  bool knows_history(const PrincipalSet& live) const;
   /// Without the voters.
   Survey survey(const PrincipalSet& live) const;
   ObjectReports object_reports(const PrincipalSet& live) const;

@@ -30,6 +30,10 @@ struct Inputs {
   const DocumentReader& read;
 };
 
+bool may_found(const Deployment& file) {
+  return file.allow_founding && file.founding != Deployment::FoundingRule::Never;
+}
+
 bool can_record_safeguards(const Revision& next, const Survey& survey) {
   return next.histories || std::ranges::all_of(next.readers().members(), [&](PrincipalId node) {
            return survey.local.contains(node);
@@ -539,6 +543,13 @@ Result<ChangePlan> plan_steps(const Revision& current, Document document, const 
                               const Inputs& inputs) {
   const Result<Contents> running = compose(current, inputs.read);
   if (!running) return running.error();
+  // The nodes would restart with this file, and could then never found the store.
+  if (current.is_first() && inputs.survey.awaits_founding && may_found(running->deployment) &&
+      !may_found(wanted.deployment)) {
+    return Error{ErrorCode::Unavailable,
+                 "the file is for a cluster that exists, but the nodes have not founded theirs "
+                 "yet; see `parley status` for what they wait for, and then repeat the command"};
+  }
   Result<ChangePlan> plan =
       Planner{current, inputs.request, inputs.survey, *running, wanted}.run(std::move(document));
   if (!plan || !plan->is_new) return plan;

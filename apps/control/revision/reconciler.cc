@@ -358,6 +358,8 @@ void Reconciler::answer_surveys() {
       if (!deciding.empty()) result.voters = deciding;
     }
     result.is_stuck = is_stuck();
+    result.awaits_founding = host_.identity() != nullptr && host_.identity()->has_empty_object() &&
+                             !peers_.knows_history(answered);
     each.done(result);
   }
 }

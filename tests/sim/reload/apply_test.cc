@@ -202,6 +202,28 @@ TEST(ApplySimulationTest, APlanNamesWhatABackendLacksWhateverItDeclares) {
             (Names{"scripts", "recover", "leader_reports", "leadership_transfer"}));
 }
 
+TEST(ApplySimulationTest, AFileThatForbidsFoundingWaitsUntilTheStoreIsFounded) {
+  const SimulatedDeployment lab = changing({"multi_paxos", "five_members"});
+  const changes::ChangeFiles& files = *lab.simulator->options().changes;
+  const auto first = revision::first_revision(lab.simulator->tables().deployment, files.first);
+  using enum Deployment::FoundingRule;
+  const auto plan = [&](Deployment::FoundingRule applied, bool awaits_founding) {
+    const auto read = [&](const revision::Document& document) {
+      Result<revision::Contents> contents = files.read(document);
+      if (contents) contents->deployment.founding = document.content == files.first ? All : applied;
+      return contents;
+    };
+    const revision::Survey survey{
+        .live = first.present(), .voters = first.present(), .awaits_founding = awaits_founding};
+    return plan_change(first, {files.applied.front()}, survey, read);
+  };
+  EXPECT_TRUE(plan(All, true).ok());
+  EXPECT_TRUE(plan(Never, false).ok());
+  const auto refused = plan(Never, true);
+  ASSERT_FALSE(refused.ok());
+  EXPECT_EQ(refused.error().code, ErrorCode::Unavailable);
+}
+
 TEST(ApplySimulationTest, NodesLeaveAndReturnAndTheRunRepeatsExactly) {
   const Names names{"multi_paxos", "other_members", "chain"};
   EXPECT_EQ(run_seeds(names, changes::change_plan(), 2).digest,
