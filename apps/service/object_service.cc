@@ -11,6 +11,7 @@
 #include "apps/service/encoded_call.h"
 #include "apps/service/handovers.h"
 #include "apps/service/resp_settings.h"
+#include "apps/service/transfer/branch_call.h"
 #include "core/api/valkey_compatibility.h"
 #include "core/objects/branch_ports.h"
 #include "core/objects/diversion.h"
@@ -200,6 +201,10 @@ const char* ObjectService::outage_of(const ServiceRequest& request) const {
     };
     if (std::ranges::any_of(dapp->wires, is_suspended))
       return "a part of the DApp is suspended on this node";
+  }
+  if (gives_unconfirmed_results(*this, request)) {
+    return "the hosts run different builds of the object's plugin, so it takes only plain calls; "
+           "copy one build to all hosts and run `parley apply`";
   }
   const bool is_frozen = std::ranges::count(frozen_, request.instance) > 0 &&
                          request.port == port_call &&
@@ -505,6 +510,11 @@ StateComparison* ObjectService::comparison(InstanceId object) const {
 ResultCheck* ObjectService::result_check(InstanceId object) const {
   const ReplicaSupervisor* const supervisor = supervisor_of(object);
   return supervisor == nullptr ? nullptr : supervisor->result_check();
+}
+
+bool ObjectService::needs_confirmation(InstanceId object) const {
+  const ResultCheck* const check = result_check(object);
+  return check != nullptr && check->needs_confirmation();
 }
 
 const ObjectEngine* ObjectService::engine_of(InstanceId object) const {

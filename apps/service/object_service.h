@@ -48,6 +48,8 @@ struct ServiceRequest {
   bool returns_deferral = false;
   /// For a caller that would rather wait than fail under overload; see AdmissionQueue::Waiter.
   std::function<bool()> is_awaited{};
+  /// A step of a branch whose method is Parley's own, so that the plugin computes no result.
+  bool is_internal = false;
 };
 
 struct ServiceAnswer {
@@ -123,6 +125,8 @@ class ObjectService {
   StateComparison* comparison(InstanceId object) const;
   /// Null if their results cannot.
   ResultCheck* result_check(InstanceId object) const;
+  /// As ResultCheck::needs_confirmation.
+  bool needs_confirmation(InstanceId object) const;
 
   const resp::CallTarget& target(InstanceId instance) { return targets_.of(hosted(instance)); }
   /// Of the objects with a log that this node hosts.

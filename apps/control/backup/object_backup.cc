@@ -7,6 +7,7 @@
 
 #include "apps/control/repair/history_monitor.h"
 #include "apps/control/revision/cluster_identity.h"
+#include "apps/service/comparison/state_comparison.h"
 #include "apps/service/coverage_mark.h"
 #include "core/kernel/recovery/guard.h"
 
@@ -90,8 +91,9 @@ void ObjectBackup::continue_base() {
   if (!base_began_at_) {
     base_began_at_ = environment_.now();
     job_.pin(instance_, [this] { recorder_->end("the copy for a base takes too much memory"); });
+    awaits_confirmation_ = objects_.needs_confirmation(instance_);
   }
-  if (!has_room()) return;
+  if ((awaits_confirmation_ && !confirm_base()) || !has_room()) return;
   // An interruption may mean that an earlier copy was held for too long.
   const bool is_urgent = interruptions_ > 0 || recorder_->base_lags() ||
                          environment_.now() - *base_began_at_ > slow_base_time_max;
@@ -101,6 +103,26 @@ void ObjectBackup::continue_base() {
     if (!recorder_->is_writing_base()) environment_.mark(CoverageMark::BackupBaseWritten);
     continue_base();
   });
+}
+
+/// A wrong value in the base either shows in a later comparison, or has been overwritten by then.
+/// The base therefore serves only the times after that comparison.
+bool ObjectBackup::confirm_base() {
+  StateComparison* const comparison = objects_.comparison(instance_);
+  if (comparison == nullptr) return false;
+  if (comparison->is_confirmed_since(*base_began_at_)) {
+    recorder_->postpone_base();
+    awaits_confirmation_ = false;
+    return true;
+  }
+  const Duration now = environment_.now();
+  if (now - *base_began_at_ > slow_base_time_max)
+    warn("its backup waits until a majority of the members has the same state as this node");
+  if (comparison->can_verify() && !comparison->is_verifying() && now >= verify_at_) {
+    verify_at_ = now + backup_catch_up_wait;
+    comparison->verify([](const std::optional<ComparisonResult>&) {});
+  }
+  return false;
 }
 
 void ObjectBackup::review_series(const BackupSource& source) {

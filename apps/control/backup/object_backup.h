@@ -41,6 +41,7 @@ class ObjectBackup {
   void close_series();
   bool has_room() const;
   void continue_base();
+  bool confirm_base();
   void warn(const std::string& problem);
   std::uint64_t now_ms() const;
 
@@ -64,6 +65,8 @@ class ObjectBackup {
   std::shared_ptr<BackupRecorder> recorder_;
   BackgroundJob job_{objects_.background()};
   std::optional<Duration> base_began_at_;
+  bool awaits_confirmation_ = false;  ///< Of the base, while the hosts run different builds.
+  Duration verify_at_{};
 };
 
 }  // namespace parley

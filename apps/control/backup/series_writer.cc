@@ -20,12 +20,13 @@ SeriesWriter::Progress SeriesWriter::write(const std::optional<BackupChunk>& chu
   } else if (chunk->is_base && chunk->is_last) {
     PARLEY_ASSERT(chunk->number >= stored_.last_base);
     base_.reset();
-    stored_.last_base = chunk->number;
+    if (std::exchange(stored_.last_base, chunk->number) == 0) first_base_ms_ = chunk->span.from_ms;
     state_bytes_ = std::exchange(base_bytes_, 0);
   } else if (!chunk->is_base && !chunk->span.is_empty()) {
     tails_to_ms_ = chunk->span.to_ms;
   }
-  return {stored_.last_base > 0 ? tails_to_ms_ : 0, status_ ? "" : status_.error().message};
+  const bool is_restorable = stored_.last_base > 0 && tails_to_ms_ >= first_base_ms_;
+  return {is_restorable ? tails_to_ms_ : 0, status_ ? "" : status_.error().message};
 }
 
 Status SeriesWriter::write_file(const BackupChunk& chunk) {

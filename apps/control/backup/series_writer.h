@@ -58,6 +58,7 @@ class SeriesWriter {
   EarlierBackupFiles stored_;
   std::uint64_t archive_version_ = 0;
   FilePath marker_;
+  std::uint64_t first_base_ms_ = 0;
   std::uint64_t tails_to_ms_ = 0;
 };
 

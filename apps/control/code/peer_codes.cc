@@ -94,6 +94,7 @@ bool PeerCodes::follow_tables() {
 }
 
 void PeerCodes::accept_other_machine_code(InstanceId object) {
+  inherited_.insert(object);
   if (behaviours_.contains({self_, object})) behaviours_.at({self_, object}).machine_code.clear();
 }
 

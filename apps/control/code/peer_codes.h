@@ -34,6 +34,7 @@ class PeerCodes {
   /// This build has taken over an existing log, so peers may have other machine
   /// code.
   void accept_other_machine_code(InstanceId object);
+  bool is_inherited(InstanceId object) const { return inherited_.contains(object); }
   /// It marks the builds of these objects as those that have used their logs.
   Bytes announcement(const std::set<InstanceId>& established) const;
   /// Updates what is known of the peer, and logs each difference. Accepts any bytes.
@@ -93,6 +94,7 @@ class PeerCodes {
   /// From the latest hello of each peer, and of this node.
   std::map<std::pair<PrincipalId, InstanceId>, Behaviour> behaviours_;
   std::map<PrincipalId, std::optional<std::uint64_t>> last_announcements_;  ///< Their digests.
+  std::set<InstanceId> inherited_;
   PrincipalSet announced_;
   PrincipalSet outdated_;
   std::map<std::pair<PrincipalId, InstanceId>, Difference> differences_;

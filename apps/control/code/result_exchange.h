@@ -27,6 +27,7 @@ class ResultExchange final : private ResultCheck::Peers {
   bool have_other_builds(InstanceId object) const override {
     return codes_.must_check_results(object);
   }
+  bool trusts_version(InstanceId object) const override { return codes_.is_inherited(object); }
   void send(PrincipalId to, InstanceId object, ByteView message) override;
 
   NodeEnvironment& environment_;

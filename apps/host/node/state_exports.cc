@@ -27,6 +27,11 @@ HttpResponse capture_failure(StateCapture::Progress progress) {
   if (progress == StateCapture::Progress::NoQuorum) {
     return export_refusal("no_quorum", "too few of its members respond");
   }
+  if (progress == StateCapture::Progress::Unconfirmed) {
+    return export_refusal("no_quorum",
+                          "the hosts run different builds of its plugin, and no majority has "
+                          "confirmed this node's state; ask another member");
+  }
   HttpResponse response = export_refusal(
       "preempted",
       progress == StateCapture::Progress::Lagging

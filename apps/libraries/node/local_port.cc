@@ -147,8 +147,9 @@ std::optional<std::string> LocalPort::leader(InstanceId object) const {
 }
 
 const ObjectAdapter* LocalPort::replica_of(InstanceId object) const {
-  return dynamic_cast<const ObjectAdapter*>(
-      parts_.objects.replica(parts_.objects.handovers().latest_replica(object)));
+  const InstanceId latest = parts_.objects.handovers().latest_replica(object);
+  if (parts_.objects.needs_confirmation(latest)) return nullptr;
+  return dynamic_cast<const ObjectAdapter*>(parts_.objects.replica(latest));
 }
 
 void LocalPort::read_committed(InstanceId object, Duration timeout,

@@ -129,13 +129,18 @@ void BackupRecorder::begin_base(const SessionObject& committed) {
   base_ = committed.reporting_to({});
   base_cursor_.clear();
   base_number_ = number_;
-  base_time_ms_ = parts_.now_ms() + 1;
+  base_usable_ms_ = base_time_ms_ = parts_.now_ms() + 1;
   base_position_ = position_;
   base_bytes_ = bytes_since_base_ = 0;
 }
 
+void BackupRecorder::postpone_base() {
+  PARLEY_ASSERT(is_writing_base() && base_bytes_ == 0);
+  base_usable_ms_ = std::max(base_usable_ms_, parts_.now_ms() + 1);
+}
+
 void BackupRecorder::write_base_part() {
-  BackupChunk chunk{true, base_number_, {base_time_ms_, base_time_ms_}};
+  BackupChunk chunk{true, base_number_, {base_usable_ms_, base_usable_ms_}};
   chunk.position = base_position_;
   chunk.cut_ms = base_time_ms_ - 1;
   chunk.is_last = !base_->snapshot_part(base_cursor_, backup_base_part_size, chunk.bytes);

@@ -82,6 +82,8 @@ class BackupRecorder final : public DecisionListener {
   /// Whether the base has grown less than twice as much as the tails after it. Its copy of the
   /// state then holds more and more memory.
   bool base_lags() const { return base_bytes_ < 2 * (bytes_since_base_ + tail_.size()); }
+  /// Makes the base serve only later times. Precondition: none of its parts has been written.
+  void postpone_base();
   /// Precondition: is_writing_base.
   void write_base_part();
 
@@ -117,6 +119,7 @@ class BackupRecorder final : public DecisionListener {
   Bytes base_cursor_;
   std::uint64_t base_number_ = 0;
   std::uint64_t base_time_ms_ = 0;
+  std::uint64_t base_usable_ms_ = 0;
   LogPosition base_position_;
   std::uint64_t base_bytes_ = 0;
   std::uint64_t bytes_since_base_ = 0;

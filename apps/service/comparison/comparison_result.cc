@@ -23,6 +23,11 @@ ComparisonOutcome compare_pair(const StateDigest& left, const StateDigest& right
                                        : ComparisonOutcome::Suspect;
 }
 
+bool have_same_content(const StateDigest& left, const StateDigest& right, bool is_canonical) {
+  return left.code == right.code &&
+         compare_pair(left, right, is_canonical) <= ComparisonOutcome::Incomparable;
+}
+
 /// Whether `quorum` of the voters differ from `digest`, and not from each other.
 bool is_outvoted(const StateDigest& digest, std::vector<StateDigest> voters, std::size_t quorum,
                  bool is_canonical) {
@@ -49,6 +54,14 @@ ComparisonResult compare_digests(const std::map<PrincipalId, StateDigest>& diges
     if (found != digests.end() && membership.members.contains(replica)) {
       voters.push_back(found->second);
     }
+  });
+  result.compared.for_each([&](PrincipalId replica) {
+    const auto matches = [&](const StateDigest& voter) {
+      return have_same_content(digests.at(replica), voter, is_canonical);
+    };
+    if (std::cmp_greater_equal(std::ranges::count_if(voters, matches),
+                               majority(membership.members.size())))
+      result.confirmed.insert(replica);
   });
   if (result.compared.size() < 2) return result;
   result.compared.for_each([&](PrincipalId replica) {

@@ -26,7 +26,8 @@ struct ComparisonResult {
   std::uint64_t position = 0;  ///< Of the mark among the object's methods; 0: there was none.
   PrincipalSet compared{};
   PrincipalSet missing{};
-  PrincipalSet minority{};  ///< Replicas that differ from a majority of the members.
+  PrincipalSet minority{};   ///< Replicas that differ from a majority of the members.
+  PrincipalSet confirmed{};  ///< Replicas whose snapshot a majority of the members has too.
   /// An earlier comparison found no majority. The present one may rest on a copy of a wrong state.
   bool was_disputed = false;
 };

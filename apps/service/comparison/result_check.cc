@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "apps/service/encoded_call.h"
+#include "core/api/event_source.h"
 #include "core/base/limits.h"
 #include "core/objects/engine.h"
 
@@ -30,8 +31,12 @@ SharedBytes unconfirmed_result() {
 bool can_check_results(const Tables& tables, const ObjectEntry& object) {
   const std::uint64_t guarantees = tables.backend_guarantees(object);
   const Plugin* const type = tables.plugins_of(object).find(PARLEY_KIND_OBJECT, object.object.name);
+  const auto* const initial =
+      dynamic_cast<const SessionObject*>(tables.initial_state(object.instance));
+  const bool has_events =
+      initial != nullptr && dynamic_cast<const EventSource*>(&initial->inner()) != nullptr;
   return type != nullptr && !type->build.empty() && (guarantees & PARLEY_GUARANTEE_LOG) != 0 &&
-         (guarantees & PARLEY_GUARANTEE_PARTITIONS) == 0 && !object.is_byzantine();
+         (guarantees & PARLEY_GUARANTEE_PARTITIONS) == 0 && !object.is_byzantine() && !has_events;
 }
 
 /// It is told in the middle of a step, so it leaves all else to the next turn.

@@ -24,7 +24,7 @@ struct ResultListener;
 struct StateMarks;
 
 /// Whether the object has a user's plugin, and replicas that each apply one common log. Under a
-/// Byzantine backend a vote would prove nothing.
+/// Byzantine backend a vote would prove nothing, and no vote covers an object's events.
 bool can_check_results(const Tables& tables, const ObjectEntry& object);
 
 class ResultCheck {
@@ -33,6 +33,9 @@ class ResultCheck {
    public:
     virtual ~Peers() = default;
     virtual bool have_other_builds(InstanceId object) const = 0;
+    /// Whether this node's build has taken over an existing log, as after an upgrade of Parley. Its
+    /// version then promises that it behaves like the others.
+    virtual bool trusts_version(InstanceId object) const = 0;
     /// The message may be lost.
     virtual void send(PrincipalId to, InstanceId object, ByteView message) = 0;
   };
@@ -49,6 +52,8 @@ class ResultCheck {
   /// Accepts any bytes.
   void receive(PrincipalId peer, ByteView message);
 
+  /// Whether nothing may leave this node's replica unless a majority has confirmed it.
+  bool needs_confirmation() const { return is_active() && !peers_->trusts_version(route_.id); }
   /// Whether a majority of the members has agreed on another result than this node's replica.
   bool is_outvoted() const { return is_outvoted_; }
   /// Whether results have differed without a majority. A later one may rest on a copied state.

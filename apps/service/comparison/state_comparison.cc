@@ -108,6 +108,9 @@ void StateComparison::follow_own_replica() {
       .mark = marked.id, .position = marked.position, .began = driver_.now(), .is_running = true};
   reports_[self_] = {.mark = marked.id, .position = marked.position};
   round_cost_ = {};
+  for (const Verification& each : verifications_) {
+    if (each.copy != nullptr && each.mark == marked.id) *each.copy = marked.state->clone();
+  }
   digester_.emplace(std::move(marked), marks_.is_canonical, code_);
   job_.request(Urgency::Normal, [this] { digest_part(); });
 }
@@ -228,6 +231,17 @@ PrincipalSet StateComparison::take_recipients() {
 
 void StateComparison::verify(Verified done) {
   verifications_.push_back({std::move(done)});
+}
+
+void StateComparison::copy_confirmed(Confirmed done) {
+  const auto copy = std::make_shared<std::shared_ptr<const Object>>();
+  const auto verified = [this, copy, pass = std::move(done)](const auto& result) {
+    // A result that is on record from an earlier mark says nothing about this copy.
+    const bool is_confirmed =
+        result && result->position == round_.position && result->confirmed.contains(self_);
+    pass(is_confirmed ? std::move(*copy) : nullptr);
+  };
+  verifications_.push_back({verified, copy});
 }
 
 /// Returns whether some caller still needs a mark. Precondition: no round is running.

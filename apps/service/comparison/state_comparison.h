@@ -22,6 +22,8 @@ class StateComparison {
  public:
   /// nullopt: no mark could be logged.
   using Verified = std::function<void(const std::optional<ComparisonResult>& result)>;
+  /// Null: no majority of the members has confirmed this node's state.
+  using Confirmed = std::function<void(std::shared_ptr<const Object> state)>;
 
   /// The references outlive it. Precondition: the node has booted, and the engine has marks.
   StateComparison(const ReplicaSupervisor::Parts& parts, InstanceId object);
@@ -42,6 +44,13 @@ class StateComparison {
   bool can_verify() const { return initiators().contains(self_); }
   /// Compares the replicas at a mark that is logged after this call. Precondition: can_verify.
   void verify(Verified done);
+  /// Likewise, and passes on this node's state at that mark.
+  void copy_confirmed(Confirmed done);
+  /// Whether a majority has had this node's state at a mark that the node applied after `time`.
+  bool is_confirmed_since(Duration time) const {
+    return result_at_ > time && result_.confirmed.contains(self_);
+  }
+  bool is_verifying() const { return !verifications_.empty(); }
 
   bool takes_part() const { return participants().contains(self_); }
   /// Of the latest comparison that has ended.
@@ -79,6 +88,8 @@ class StateComparison {
   };
   struct Verification {
     Verified done;
+    /// If it is given, it receives the state at `mark`.
+    std::shared_ptr<std::shared_ptr<const Object>> copy{};
     std::uint64_t mark = 0;
     int attempts = 0;
   };

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "apps/service/partitions/partition_upkeep.h"
+#include "core/kernel/dapp_factory.h"
 
 namespace parley {
 namespace {
@@ -11,13 +12,21 @@ namespace {
 /// One step may install or fetch a whole state.
 constexpr Duration branch_step_timeout = 60s;
 
+ServiceRequest internal_step(InstanceId object, PortId port, Bytes value) {
+  return {.instance = object,
+          .port = port,
+          .value = std::move(value),
+          .timeout = branch_step_timeout,
+          .is_internal = true};
+}
+
 void invoke_and_push(ObjectService& objects, InstanceId object, const InvokeCall& call,
                      const BranchAnswered& answered) {
   objects.submit(
-      {object, port_invoke, encode_call(call), branch_step_timeout},
+      internal_step(object, port_invoke, encode_call(call)),
       [&objects, object, push = PushCall{call.branch}, answered](const ServiceAnswer& answer) {
         if (!successful_outcome(answer)) return answered(answer);
-        objects.submit({object, port_push, encode_call(push), branch_step_timeout}, answered);
+        objects.submit(internal_step(object, port_push, encode_call(push)), answered);
       });
 }
 
@@ -27,6 +36,15 @@ std::optional<Outcome> successful_outcome(const ServiceAnswer& answer) {
   std::optional<Outcome> outcome = answer.value ? decode_outcome(*answer.value) : std::nullopt;
   if (outcome && outcome->kind != OutcomeKind::Ok) outcome.reset();
   return outcome;
+}
+
+bool gives_unconfirmed_results(const ObjectService& service, const ServiceRequest& request) {
+  if (request.port == port_pull || request.port == port_invoke)
+    return !request.is_internal && service.needs_confirmation(request.instance);
+  const DAppEntry* const dapp = dapp_of(service.tables().deployment, request.instance);
+  return dapp != nullptr && std::ranges::any_of(dapp->wires, [&](const Wire& wire) {
+           return service.needs_confirmation(service.serving(wire.to));
+         });
 }
 
 std::string transfer_refusal(const ObjectService& objects, InstanceId object) {
@@ -51,8 +69,7 @@ void submit_state_piece(ObjectService& objects, InstanceId object, const StatePi
 void call_on_branch(ObjectService& objects, InstanceId object, Bytes method,
                     const BranchAnswered& answered, ByteView partition) {
   objects.submit(
-      {object, port_pull, encode_call(PullCall{.partition = to_bytes(partition)}),
-       branch_step_timeout},
+      internal_step(object, port_pull, encode_call(PullCall{.partition = to_bytes(partition)})),
       [&objects, object, kept = std::move(method), answered](const ServiceAnswer& answer) {
         const std::optional<Outcome> pulled = successful_outcome(answer);
         if (!pulled) return answered(answer);

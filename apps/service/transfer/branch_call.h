@@ -17,6 +17,10 @@ using BranchAnswered = std::function<void(const ServiceAnswer& answer)>;
 void call_on_branch(ObjectService& objects, InstanceId object, Bytes method,
                     const BranchAnswered& answered, ByteView partition = {});
 
+/// Whether the request would show a result that needs a majority's confirmation. The steps of a
+/// branch, and those of a DApp, get theirs from one replica before any other has computed them.
+bool gives_unconfirmed_results(const ObjectService& service, const ServiceRequest& request);
+
 /// Why the object can be neither exported nor imported; empty if it can.
 std::string transfer_refusal(const ObjectService& objects, InstanceId object);
 /// Submits one piece of an import. The value of an Ok Outcome is an UploadAnswer. Any other Outcome

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/service/transfer/state_capture.h"
 
+#include "apps/service/comparison/state_comparison.h"
 #include "apps/service/encoded_call.h"
 #include "apps/service/partitions/partition_pages.h"
 #include "apps/service/partitions/partition_upkeep.h"
@@ -24,7 +25,11 @@ StateCapture::StateCapture(ObjectService& objects, InstanceId object)
       supervisor_(*objects.supervisor_of(object)),
       marks_(supervisor_.engine().marks()),
       began_(objects.driver().now()) {
-  if (marks_ == nullptr) merge_partitions();
+  if (marks_ == nullptr) {
+    merge_partitions();
+  } else if (objects.needs_confirmation(object)) {
+    await_confirmation();
+  }
 }
 
 StateCapture::~StateCapture() {
@@ -35,12 +40,12 @@ StateCapture::~StateCapture() {
 }
 
 const SessionObject& StateCapture::state() const {
-  if (merged_ != nullptr) return *merged_->state;
-  return dynamic_cast<const SessionObject&>(*marks_->exported);
+  return dynamic_cast<const SessionObject&>(supplied_ != nullptr ? *supplied_->state
+                                                                 : *marks_->exported);
 }
 
 StateCapture::Progress StateCapture::poll() {
-  if (merged_ != nullptr) return merged_->progress;
+  if (supplied_ != nullptr) return supplied_->progress;
   const bool fetches = supervisor_.is_byzantine();
   if (fetches ? !supervisor_.engine().takes_calls() : !objects_.follows_log(object_))
     return Progress::NoReplica;
@@ -60,15 +65,16 @@ StateCapture::Progress StateCapture::poll() {
 
 void StateCapture::merge_partitions() {
   const PartitionUpkeep& partitions = *supervisor_.partitions();
-  merged_ = std::make_shared<Merged>(Merged{partitions.initial().reporting_to({})});
+  const std::shared_ptr<SessionObject> state = partitions.initial().reporting_to({});
+  supplied_ = std::make_shared<Supplied>(Supplied{state});
   if (!objects_.driver().membership(object_)->members.contains(objects_.self())) {
-    merged_->progress = Progress::NoReplica;
+    supplied_->progress = Progress::NoReplica;
     return;
   }
-  const auto take = [&partitions, weak = std::weak_ptr{merged_}](const auto& page) {
-    const std::shared_ptr<Merged> merged = weak.lock();
+  const auto take = [&partitions, state, weak = std::weak_ptr{supplied_}](const auto& page) {
+    const std::shared_ptr<Supplied> merged = weak.lock();
     if (merged == nullptr) return false;
-    if (!page || !partitions.rules().merge(page->states, *merged->state)) {
+    if (!page || !partitions.rules().merge(page->states, *state)) {
       merged->progress = page ? Progress::NoReplica : Progress::NoQuorum;
     } else if (page->next.empty()) {
       merged->progress = Progress::Captured;
@@ -76,6 +82,19 @@ void StateCapture::merge_partitions() {
     return merged->progress == Progress::Waiting;
   };
   read_partition_pages(objects_.driver(), object_, take);
+}
+
+void StateCapture::await_confirmation() {
+  supplied_ = std::make_shared<Supplied>();
+  StateComparison* const comparison = supervisor_.comparison();
+  if (comparison == nullptr || !comparison->can_verify()) {
+    supplied_->progress = Progress::NoReplica;
+    return;
+  }
+  comparison->copy_confirmed([supplied = supplied_](std::shared_ptr<const Object> state) {
+    supplied->progress = state != nullptr ? Progress::Captured : Progress::Unconfirmed;
+    supplied->state = std::move(state);
+  });
 }
 
 void StateCapture::log_mark() {

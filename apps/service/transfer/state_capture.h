@@ -4,7 +4,8 @@
 // logs a mark (core/objects/state_marks.h) like any forwarded write, and its replica clones itself
 // when it applies that mark. The client of a Byzantine backend applies the mark to a state that it
 // fetches. The states of a partitioned backend are read and merged, and are linearizable only one
-// by one. Pure: its driver supplies every input.
+// by one. While builds differ, the copy is one that a comparison has confirmed. Pure: its driver
+// supplies every input.
 #pragma once
 
 #include <memory>
@@ -16,7 +17,14 @@ namespace parley {
 
 class StateCapture {
  public:
-  enum class Progress : std::uint8_t { Waiting, Captured, NoQuorum, NoReplica, Lagging };
+  enum class Progress : std::uint8_t {
+    Waiting,
+    Captured,
+    NoQuorum,
+    NoReplica,
+    Lagging,
+    Unconfirmed
+  };
 
   /// Precondition: the node hosts the object, which has no transfer_refusal. There is one
   /// capture of an object at a time.
@@ -33,19 +41,21 @@ class StateCapture {
  private:
   enum class Mark : std::uint8_t { InFlight, Failed, Committed };
 
-  struct Merged {
-    std::unique_ptr<SessionObject> state;
+  /// A state that others put together or confirm.
+  struct Supplied {
+    std::shared_ptr<const Object> state{};
     Progress progress = Progress::Waiting;
   };
 
   void log_mark();
   void merge_partitions();
+  void await_confirmation();
 
   ObjectService& objects_;
   InstanceId object_;
   const ReplicaSupervisor& supervisor_;
-  StateMarks* marks_;               ///< Null with a partitioned backend,
-  std::shared_ptr<Merged> merged_;  ///< and this with any other.
+  StateMarks* marks_;                   ///< Null with a partitioned backend.
+  std::shared_ptr<Supplied> supplied_;  ///< Null if the capture logs its own mark.
   Duration began_;
   Duration retry_at_{};
   /// Shared with the request, which may outlive the capture.

@@ -6,8 +6,11 @@
 #include "apps/control/code/kept_plugins.h"
 #include "apps/control/revision/revision_history.h"
 #include "apps/lab/run/run_setting.h"
+#include "apps/service/backup/backup_settings.h"
 #include "apps/service/comparison/result_check.h"
 #include "apps/service/encoded_call.h"
+#include "apps/service/transfer/branch_call.h"
+#include "apps/service/transfer/state_capture.h"
 #include "tests/sim/node/changing_cluster.h"
 
 namespace parley::other_builds_test {
@@ -20,12 +23,12 @@ constexpr PluginBuild subtly_wrong{.is_altered = true, .spares_examples = true};
 class Founders final : private ClusterObserver {
  public:
   Founders(const Simulator& simulator, const std::string& called, std::uint64_t seed,
-           PluginBuild build, bool checks = true)
+           PluginBuild build, bool checks = true, bool verifies = false)
       : object(simulator.tables().instance(called)->id),
         odd{static_cast<std::uint32_t>(seed % 3)},
         prng_(seed),
         tables_(simulator.sources()),
-        nodes(tables_, for_calls(draw_cluster(simulator, default_plan(), seed))) {
+        nodes(tables_, for_calls(draw_cluster(simulator, default_plan(), seed), verifies)) {
     nodes.add(*this);
     nodes.machine(odd).files.build = build;
     for (PrincipalId node{0}; node.value < 3; ++node.value) {
@@ -66,6 +69,34 @@ class Founders final : private ClusterObserver {
     }
   }
 
+  void write(int keys) {
+    for (int i = 0; i < keys; ++i) call("set key" + std::to_string(++keys_) + " value");
+  }
+
+  /// The number of written keys in the node's export; nullopt if the node refuses it.
+  std::optional<int> exported_keys(PrincipalId node) {
+    std::optional<StateCapture> capture;
+    act([&] { capture.emplace(nodes.hosts().service(node), object); });
+    auto progress = StateCapture::Progress::Waiting;
+    while (progress == StateCapture::Progress::Waiting) act([&] { progress = capture->poll(); });
+    if (progress != StateCapture::Progress::Captured) return std::nullopt;
+    const std::unique_ptr<Object> state = capture->state().inner().clone();
+    int found = 0;
+    for (int i = 1; i <= keys_; ++i)
+      found += text_of(state->apply(view_of("get key" + std::to_string(i)))) == "value" ? 1 : 0;
+    return found;
+  }
+
+  int bases_of(PrincipalId node) {
+    const std::function<int(const FilePath&)> count = [&](const FilePath& path) {
+      int bases = path.filename().ends_with(".base") ? 1 : 0;
+      for (const FilePath& entry : path.readable_entries()) bases += count(entry);
+      return bases;
+    };
+    const Deployment& deployment = nodes.hosts().service(node).tables().deployment;
+    return count(nodes.machine(node).backups.at(deployment.backup->directory));
+  }
+
   InstanceId object;
   PrincipalId odd;
   int right = 0;
@@ -74,9 +105,10 @@ class Founders final : private ClusterObserver {
   PrincipalSet outvoted;
 
  private:
-  static SimulatedCluster::Setting for_calls(SimulatedCluster::Setting setting) {
+  static SimulatedCluster::Setting for_calls(SimulatedCluster::Setting setting, bool verifies) {
     setting.service.proposes_settings = true;
-    setting.service.compares_states = false;
+    setting.service.compares_states = verifies;
+    setting.service.compare_every = Duration{};
     return setting;
   }
   void on_logged(PrincipalId node, const std::string& message) override {
@@ -132,8 +164,64 @@ TEST_P(OtherBuildsTest, ABuildThatBehavesDifferentlyIsStoppedBeforeAClientGetsIt
   EXPECT_GT(wrong_without_checks, 0);
 }
 
+TEST_P(OtherBuildsTest, AnExportHasAStateThatAMajorityHasConfirmed) {
+  for (std::uint64_t seed = 1; seed <= 3; ++seed) {
+    Founders alike{*lab_.simulator, GetParam(), seed, recompiled, true, true};
+    alike.write(20);
+    EXPECT_EQ(alike.exported_keys(alike.odd), 20) << "seed " << seed;
+
+    Founders cluster{*lab_.simulator, GetParam(), seed, subtly_wrong, true, true};
+    cluster.write(20);
+    EXPECT_EQ(cluster.exported_keys(cluster.odd), std::nullopt) << "seed " << seed;
+
+    Founders trusting{*lab_.simulator, GetParam(), seed, subtly_wrong, false, true};
+    trusting.write(20);
+    EXPECT_LT(trusting.exported_keys(trusting.odd).value_or(20), 20) << "seed " << seed;
+  }
+}
+
 INSTANTIATE_TEST_SUITE_P(Backends, OtherBuildsTest,
                          ::testing::Values("native", "chained", "program"));
+
+TEST(UnconfirmedStateTest, ABackupGetsNoBaseFromIt) {
+  const SimulatedDeployment lab = changing_cluster({"node/tables"}, {.digest = false});
+  const auto new_bases = [&](PluginBuild build, bool checks) {
+    Founders cluster{*lab.simulator, "native", 1, build, checks, true};
+    cluster.act([&] { cluster.nodes.kill(PrincipalId{(cluster.odd.value + 1) % 3}); }, 10s);
+    cluster.write(20);
+    cluster.act([] {}, 5s);
+    const int before = cluster.bases_of(cluster.odd);
+    cluster.act([] {}, 25s);
+    return cluster.bases_of(cluster.odd) - before;
+  };
+  EXPECT_GT(new_bases(recompiled, true), 0);
+  EXPECT_EQ(new_bases(subtly_wrong, true), 0);
+  EXPECT_GT(new_bases(subtly_wrong, false), 0);
+}
+
+TEST(UnconfirmedStateTest, ABranchIsRefusedUnlessItsMethodIsParleys) {
+  const SimulatedDeployment lab = changing_cluster({"node/tables"}, {.digest = false});
+  for (const PluginBuild build : {PluginBuild{}, recompiled}) {
+    Founders cluster{*lab.simulator, "native", 1, build};
+    cluster.write(1);
+    const PrincipalId leader = *cluster.nodes.world()
+                                    .kernel(cluster.odd)
+                                    ->machine(cluster.object)
+                                    ->principal_named("leader");
+    ObjectService& service = cluster.nodes.hosts().service(leader);
+    ServiceAnswer answer;
+    const auto keep = [&](const ServiceAnswer& got) { answer = got; };
+    cluster.act([&] { call_on_branch(service, cluster.object, mark_method(1), keep); }, 1s);
+    EXPECT_TRUE(successful_outcome(answer));
+    cluster.act(
+        [&] {
+          service.submit({cluster.object, port_pull, encode_call(PullCall{}), 1s}, keep);
+        },
+        1s);
+    EXPECT_EQ(successful_outcome(answer).has_value(), build != recompiled);
+    EXPECT_EQ(answer.refusal.find("different builds") != std::string::npos, build == recompiled);
+  }
+}
 
 TEST(DisputedResultTest, WithoutAMajorityNoResultIsGivenAndNoReplicaIsStopped) {
   const SimulatedDeployment lab = changing_cluster({"node/tables"}, {.digest = false});
