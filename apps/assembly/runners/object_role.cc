@@ -178,7 +178,7 @@ void ObjectRole::dispatch(const Input& input, Effects& effects) {
     return propose_batch(effects);
   }
   if (fired != nullptr && fired->timer == ReadIndex::timer) {
-    if (leader_) read_after_next_slot(leader_->reads.on_timer(), effects);
+    if (leader_) read_after_next_slot(leader_->reads.on_timer(effects), effects);
     return;
   }
   if (fired != nullptr && fired->timer == timer_calls) return on_calls_timer(effects);

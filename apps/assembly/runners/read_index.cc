@@ -7,6 +7,11 @@
 #include "apps/assembly/runners/runner_notes.h"
 
 namespace parley {
+namespace {
+
+constexpr Duration minority_patience = 10ms;
+
+}  // namespace
 
 bool AppliedReporter::step(const Input& input, std::uint64_t slots, Effects& effects) {
   const auto* const deliver = std::get_if<Deliver>(&input);
@@ -53,10 +58,21 @@ void ReadIndex::begin_round(Effects& effects) {
   has_aged_ = has_refused_ = false;
   ++query_.round;
   effects.push_back(Note{&runner_notes::read_round, {in_round_.size()}});
-  const SharedBytes record = parley::encode(query_);
-  const StatementType type = wants_promises_ ? AppliedQuery::type_with_promise : AppliedQuery::type;
-  peers_.for_each([&](PrincipalId to) { effects.push_back(Send{to, type, record}); });
+  // The majority that answered first last time will probably do so again, which spares the others.
+  const PrincipalSet quickest = std::exchange(answered_, {}) & peers_;
+  const bool suffices = has_promises_ && quickest.size() + minority_ >= peers_.size();
+  unasked_ = suffices ? peers_ - quickest : PrincipalSet{};
+  send_query(peers_ - unasked_, effects);
+  if (!unasked_.empty() && !std::exchange(is_timer_set_, true))
+    effects.push_back(SetTimer{timer, minority_patience, minority_patience});
   if (peers_.empty()) end_round();
+}
+
+void ReadIndex::send_query(const PrincipalSet& members, Effects& effects) const {
+  const SharedBytes record = parley::encode(query_);
+  const StatementType type =
+      round_has_promises_ ? AppliedQuery::type_with_promise : AppliedQuery::type;
+  members.for_each([&](PrincipalId to) { effects.push_back(Send{to, type, record}); });
 }
 
 void ReadIndex::end_round() {
@@ -67,9 +83,9 @@ void ReadIndex::end_round() {
 
 void ReadIndex::on_report(PrincipalId from, const AppliedReport& report, std::uint64_t next_slot,
                           Effects& effects) {
-  constexpr Duration minority_patience = 10ms;
   if (report.query != query_ || !awaited_.contains(from)) return;
   awaited_.erase(from);
+  answered_.insert(from);
   const bool is_new_start = std::exchange(starts_[from], report.start) != report.start;
   slots_needed_ = std::max({slots_needed_, report.slots, is_new_start ? next_slot + 1 : 0});
   if (awaited_.empty() || (round_has_promises_ && has_majority())) {
@@ -91,7 +107,9 @@ std::vector<ReadIndex::Read> ReadIndex::on_tick(Effects& effects) {
   return std::exchange(has_aged_, true) ? time_out() : std::vector<Read>{};
 }
 
-std::vector<ReadIndex::Read> ReadIndex::on_timer() {
+std::vector<ReadIndex::Read> ReadIndex::on_timer(Effects& effects) {
+  is_timer_set_ = false;
+  if (!awaited_.empty()) send_query(std::exchange(unasked_, {}), effects);
   return !awaited_.empty() && has_majority() ? time_out() : std::vector<Read>{};
 }
 
@@ -113,7 +131,7 @@ void ReadIndex::encode(StateWriter& out) const {
     out.principal(member);
     out.varint(start);
   }
-  out.principals(awaited_);
+  for (const PrincipalSet* members : {&awaited_, &answered_, &unasked_}) out.principals(*members);
   for (const std::vector<Read>* reads : {&in_round_, &waiting_}) {
     out.varint(reads->size());
     for (const Read& read : *reads) {
@@ -122,7 +140,7 @@ void ReadIndex::encode(StateWriter& out) const {
     }
   }
   for (const bool flag : {wants_promises_, round_has_promises_, has_promises_, has_aged_,
-                          has_timed_out_, has_refused_})
+                          is_timer_set_, has_timed_out_, has_refused_})
     out.flag(flag);
 }
 

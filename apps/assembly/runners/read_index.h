@@ -75,7 +75,7 @@ class AppliedReporter {
 /// The leader's side, for one term.
 class ReadIndex {
  public:
-  /// It bounds the wait for the other members once a majority has answered.
+  /// It bounds the wait for the members that were asked first, or for those beyond a majority.
   static constexpr TimerId timer{0xFFFFFFF6};
 
   struct Read {
@@ -104,13 +104,14 @@ class ReadIndex {
   std::vector<Read> take_confirmed();
   std::uint64_t slots_needed() const { return slots_needed_; }
   /// Both return the reads that have waited too long.
-  std::vector<Read> on_timer();
+  std::vector<Read> on_timer(Effects& effects);
   std::vector<Read> on_tick(Effects& effects);
   std::vector<Read> take_all();
   void encode(StateWriter& out) const;
 
  private:
   void begin_round(Effects& effects);
+  void send_query(const PrincipalSet& members, Effects& effects) const;
   bool has_majority() const { return awaited_.size() <= minority_; }
   void end_round();
   std::vector<Read> time_out();
@@ -120,6 +121,8 @@ class ReadIndex {
   std::uint64_t slots_needed_;
   std::map<PrincipalId, std::uint64_t> starts_{};
   PrincipalSet awaited_{};
+  PrincipalSet answered_{};   ///< In the latest round.
+  PrincipalSet unasked_{};    ///< Awaited, but needed only if another member is slow.
   std::size_t minority_ = 0;  ///< So many of the awaited members are not needed for a majority.
   std::vector<Read> in_round_{};
   std::vector<Read> waiting_{};
@@ -127,6 +130,7 @@ class ReadIndex {
   bool round_has_promises_ = false;
   bool has_promises_ = false;
   bool has_aged_ = false;  ///< The round has seen a tick.
+  bool is_timer_set_ = false;
   bool has_timed_out_ = false;
   bool has_refused_ = false;  ///< Since the last round began.
 };
