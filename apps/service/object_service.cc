@@ -115,20 +115,20 @@ void ObjectService::follow_instances() {
     if (object == nullptr || !route.hosts.contains(self_) || supervisor_of(route.id) != nullptr)
       continue;
     supervisors_.push_back(std::make_unique<ReplicaSupervisor>(
-        ReplicaSupervisor::Parts{driver_, tables_, self_, options_, targets_, background_}, route,
-        *object));
+        ReplicaSupervisor::Parts{driver_, tables_, self_, options_, targets_, background_, memory_},
+        route, *object));
     gates_.erase(route.id);
   }
   handovers_->follow_tables(running_);
 }
 
-void ObjectService::start(std::uint64_t derived_quota) {
+void ObjectService::start() {
   running_ = true;
-  for (const auto& each : supervisors_) each->start(derived_quota);
+  for (const auto& each : supervisors_) each->start();
   handovers_->follow_tables(true);
 }
 
-void ObjectService::reload(std::uint64_t derived_quota) {
+void ObjectService::reload() {
   follow_instances();
   // The engines forward calls and send reports only to nodes that they know as hosts.
   for (const ObjectEntry& object : tables_.deployment.objects) {
@@ -137,7 +137,7 @@ void ObjectService::reload(std::uint64_t derived_quota) {
     driver_.request(object.instance, port_engine_hosts, encode_engine_hosts(hosts), answer_grace,
                     [](const std::optional<SharedBytes>&) {});
   }
-  if (running_) start(derived_quota);
+  if (running_) start();
 }
 
 void ObjectService::stop() {

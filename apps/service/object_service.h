@@ -72,11 +72,11 @@ class ObjectService {
                 resp::CallTargets& targets, const ServiceOptions& options = {});
   ~ObjectService();
 
-  /// Precondition: the node has booted. `derived_quota` applies unless the deployment sets one.
-  void start(std::uint64_t derived_quota);
+  /// Precondition: the node has booted.
+  void start();
   /// Acts on the instances, hosts and quota that a reload has put into the tables. Precondition:
   /// the node has stepped with that reload.
-  void reload(std::uint64_t derived_quota);
+  void reload();
   /// Refuses the requests that are waiting, and all later ones.
   void stop();
   /// While the object is frozen for an upgrade, calls that write are refused at once.
@@ -94,6 +94,7 @@ class ObjectService {
   std::vector<ServiceRequest> overdue_reports(Duration now);
 
   BackgroundWork& background() { return background_; }
+  const MemoryShares& memory() const { return memory_; }
   Handovers& handovers() const { return *handovers_; }
   /// The instance that now serves the object which `instance` belongs or belonged to. Requests,
   /// stamps and versions follow it. The other functions here describe the given instance while this
@@ -184,6 +185,7 @@ class ObjectService {
   resp::CallTargets& targets_;
   ServiceOptions options_;
   BackgroundWork background_{driver_};
+  MemoryShares memory_;
   std::unique_ptr<Handovers> handovers_;
   std::vector<std::unique_ptr<ReplicaSupervisor>> supervisors_;
   std::vector<std::unique_ptr<ReplicaSupervisor>> retired_;  ///< Late tasks may still use them.

@@ -46,7 +46,8 @@ ClientMemory measure_memory(const ObjectService& service, InstanceId object, std
   ClientMemory memory{.limit = limit, .has_cautious_quota = resp_of(deployment).memory_quota > 0};
   for (const auto& each : service.supervisors()) {
     // A trace lowers the quota that this node derives, but not those of the others.
-    if (each->route().id == object && !each->shares_memory() && deployment.trace.file.empty())
+    if (each->route().id == object && !never_copies_state(service.tables(), each->route()) &&
+        deployment.trace.file.empty())
       memory.has_cautious_quota = true;
     if (const ManagedObject* const state = each->replica()) memory.stored += state->memory_used();
   }

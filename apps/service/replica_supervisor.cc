@@ -60,6 +60,7 @@ void ReplicaSupervisor::stop() {
 bool ReplicaSupervisor::follow_tables() {
   const InstanceRoute* const now = parts_.tables.instance(route_.id);
   if (now == nullptr || !now->hosts.contains(parts_.self)) {
+    parts_.memory.erase(route_.id);
     stop();
     return false;
   }
@@ -68,10 +69,11 @@ bool ReplicaSupervisor::follow_tables() {
   return true;
 }
 
-void ReplicaSupervisor::start(std::uint64_t derived_quota) {
+void ReplicaSupervisor::start() {
   const RespSettings& resp = resp_of(parts_.tables.deployment);
-  const bool configured = resp.object == base_name(route_.name) && resp.memory_quota > 0;
-  offers_.set_own(parts_.self, {configured ? resp.memory_quota : derived_quota, configured});
+  memory_use_.capacity = parts_.driver.capacity_for(route_);
+  memory_use_.configured = resp.object == base_name(route_.name) ? resp.memory_quota : 0;
+  update_offer();
   marks_owner_ = engine().marks_owner();
   // A revision with a handover is adopted only if the nodes support this version. The members need
   // not announce it, which a damaged one could not.
@@ -113,11 +115,17 @@ std::uint64_t ReplicaSupervisor::memory_quota() const {
   return engine().memory_quota();
 }
 
-bool ReplicaSupervisor::shares_memory() const {
-  // A volatile store holds its snapshots in memory, and a trace begins with the whole log.
-  const StoreFactory* const store = parts_.tables.catalogue->store(route_.store.name);
-  return managed_ != nullptr && managed_->shares_memory() && route_.streams_recovery &&
-         store != nullptr && store->durable() && parts_.tables.deployment.trace.file.empty();
+void ReplicaSupervisor::update_offer() {
+  std::uint64_t quota = has_configured_quota() ? memory_use_.configured : memory_use_.capacity;
+  // A gateway of a Byzantine backend stores nothing.
+  if (has_quota() && !(is_byzantine() && engine().takes_calls())) {
+    // A suspended object keeps its last size, because its code must not run.
+    if (parts_.driver.suspension(route_.id) == nullptr)
+      memory_use_.used = engine().memory_used().value_or(0);
+    parts_.memory.set(base_name(route_.name), route_.id, memory_use_);
+    quota = parts_.memory.quota_of(route_.id);
+  }
+  offers_.set_own(parts_.self, {quota, has_configured_quota()});
 }
 
 const ManagedObject* ReplicaSupervisor::replica() const {
@@ -167,6 +175,7 @@ void ReplicaSupervisor::on_timer() {
   if (parts_.driver.suspension(route_.id) != nullptr) return stop();
   const SharedMembership membership = parts_.driver.membership(route_.id);
   const ClockReading now{parts_.driver.now(), parts_.driver.wall_clock()};
+  update_offer();
   receive_reports(now);
   if (is_byzantine()) {
     supervise_byzantine(now, *membership);

@@ -14,6 +14,7 @@
 
 #include "apps/service/agreed_clock.h"
 #include "apps/service/call_targets.h"
+#include "apps/service/memory_shares.h"
 #include "apps/service/quota_offers.h"
 #include "apps/service/service_driver.h"
 #include "core/kernel/tables.h"
@@ -40,14 +41,15 @@ class ReplicaSupervisor {
     const ServiceOptions& options;
     resp::CallTargets& targets;
     BackgroundWork& background;
+    MemoryShares& memory;
   };
 
   /// `object`: the instance's initial state.
   ReplicaSupervisor(const Parts& parts, const InstanceRoute& route, const SessionObject& object);
   ~ReplicaSupervisor();
 
-  /// Precondition: the node has booted. `derived_quota` counts unless the deployment sets one.
-  void start(std::uint64_t derived_quota);
+  /// Precondition: the node has booted.
+  void start();
   void stop();
   /// Call it after a reload. Stops, and returns false, if the node no longer hosts the instance.
   bool follow_tables();
@@ -70,8 +72,7 @@ class ReplicaSupervisor {
   bool is_byzantine() const;
   bool has_quota() const { return managed_ != nullptr; }
   std::uint64_t memory_quota() const;
-  /// Whether neither the object nor its backend ever copies the whole state.
-  bool shares_memory() const;
+  bool has_configured_quota() const { return memory_use_.configured > 0; }
   /// This node's replica, valid until the next step. Null if there is none, or it has no quota.
   const ManagedObject* replica() const;
   /// Null if the object takes no stamps.
@@ -87,6 +88,7 @@ class ReplicaSupervisor {
 
  private:
   void on_timer();
+  void update_offer();
   void supervise_byzantine(const ClockReading& now, const Membership& membership);
   void receive_reports(const ClockReading& now);
   void receive_clock_report(const ClockReading& now, PrincipalId peer, Reader& in);
@@ -108,6 +110,7 @@ class ReplicaSupervisor {
   const ManagedObject* managed_;
   Duration poll_interval_;
   std::optional<AgreedClock> clock_;
+  MemoryUse memory_use_;
   QuotaOffers offers_;
   std::shared_ptr<const void> marks_owner_;  ///< Users of the marks may outlive the engine.
   std::unique_ptr<StateComparison> comparison_;

@@ -14,11 +14,13 @@
 #include "apps/service/capabilities.h"
 #include "apps/service/handover/options.h"
 #include "core/api/machine.h"
+#include "core/api/managed_object.h"
 #include "core/api/membership.h"
 
 namespace parley {
 
 class ReplicaSupervisor;
+struct InstanceRoute;
 struct Tables;
 enum class CoverageMark : std::uint8_t;
 
@@ -55,6 +57,10 @@ class ServiceDriver {
                        Answer answer) = 0;
   /// Called after each round of a supervisor, for logs and checks.
   virtual void on_supervised(const ReplicaSupervisor& supervisor) = 0;
+  /// As MemoryUse::capacity. Precondition: the node hosts the instance.
+  virtual std::uint64_t capacity_for(const InstanceRoute& /*route*/) const {
+    return no_memory_quota;
+  }
   /// Begins to watch the memory while a copy of an object's state is held. The result tells whether
   /// the copies have outgrown it.
   virtual std::function<bool()> watch_copies(InstanceId object) = 0;

@@ -104,6 +104,40 @@ class FirstStepsTest(unittest.TestCase):
         self.assertIn("holds the data of node r1", self.parley("start", status=78))
         self.assertFalse((self.folder / "parley-data/r2").exists())
 
+    def test_a_new_object_takes_only_free_memory(self) -> None:
+        def quota(name: str) -> int:
+            status = json.loads(self.attempt("status", "--json").stdout or "{}")
+            found = [each for each in status.get("instances", []) if each["name"] == name]
+            return int(found[0]["quota_bytes"]) >> 20 if found else 0
+
+        self.assertEqual(ask(self.start(), f"SETRANGE a {8 << 20} x"), str((8 << 20) + 1))
+        wait_until("the store has a quota", lambda: quota("kv") > 0)
+        whole = quota("kv")
+        with open(self.file, "a") as file:
+            file.write('[[object]]\nname = "second"\ntype = "kv"\nmembers = "replicas"\n'
+                       'backend = "multi_paxos"\nstore = "journal"\n')
+        self.parley("apply")
+        wait_until("it gets the rest", lambda: (quota("kv"), quota("second")) == (whole, whole - 8))
+        self.parley("call", "second", "setrange", "b", str(3 << 20), "x")
+        for _ in range(2):
+            wait_until("its data counts",
+                       lambda: (quota("kv"), quota("second")) == (whole - 3, whole - 8))
+            self.stop()
+            self.start()
+
+    def test_a_quota_that_the_machine_cannot_hold_gets_a_warning(self) -> None:
+        warning = "memory_quota is 104857600 MiB, but r1 can safely hold only"
+        self.start()
+        self.assertNotIn("memory_quota", self.parley("config", "check") + self.parley("status"))
+        text = self.file.read_text()
+        self.file.write_text(text.replace("\n[resp]\n", '\n[resp]\nmemory_quota = "100TiB"\n'))
+        for words in (["config", "check"], ["plan"], ["apply"]):
+            self.assertIn(warning, self.parley(*words))
+        wait_until("the status warns", lambda: warning in self.attempt("status").stdout)
+        self.stop()
+        self.start()
+        self.printed(warning)
+
     def test_a_reply_may_take_half_of_a_configured_quota(self) -> None:
         self.start()
         self.stop()

@@ -143,6 +143,10 @@ constexpr ConditionRule rules_by_kind[] = {
     // A node's continuous backup is overdue.
     {ConditionKind::BackupLate, "backup_late", ConditionEffect::Warning,
      "Check the backup's disk and the node's log."},
+    // The configured memory quota is more than a node can hold beside the data of its other
+    // objects. The node may run out of memory before the store refuses writes.
+    {ConditionKind::QuotaTooLarge, "quota_too_large", ConditionEffect::Warning,
+     "Lower [resp] memory_quota, or add memory."},
 };
 
 }  // namespace

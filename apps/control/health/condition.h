@@ -51,6 +51,7 @@ enum class ConditionKind : std::uint8_t {
   SnapshotsDiffer,
   CertificateExpiring,
   BackupLate,
+  QuotaTooLarge,
 };
 
 /// From the least to the most serious. An unready node degrades its cluster.

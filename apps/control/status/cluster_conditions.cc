@@ -51,6 +51,8 @@ void warn_of_node(const std::string& node, const NodeReport& report, Conditions&
   add_listed(out, ConditionKind::PluginNotApplied,
              ("A changed plugin file on " + node + " awaits an apply: ").c_str(),
              report.unapplied_plugins);
+  if (!report.quota_warning.empty())
+    out.push_back({ConditionKind::QuotaTooLarge, "", "The setting " + report.quota_warning + '.'});
   for (const BackupAge& backup : report.backups) {
     if (backup.is_late)
       out.push_back({ConditionKind::BackupLate, backup.object,

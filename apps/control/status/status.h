@@ -152,7 +152,8 @@ struct NodeReport {
   std::map<std::string, std::uint64_t> commands{};  ///< By name, since the node started.
   std::map<std::string, std::uint64_t> errors{};    ///< By the code of the reply.
   bool refused_for_memory = false;  ///< A client's write got -OOM within the last minute.
-  bool refuses_clients = false;     ///< The Redis port is full, or has just turned a client away.
+  std::string quota_warning{};   ///< Empty unless the configured quota is too large for the node.
+  bool refuses_clients = false;  ///< The Redis port is full, or has just turned a client away.
   std::vector<std::string> unapplied_plugins{};  ///< Their files differ from what the node runs.
   std::vector<std::string> mixed_builds{};       ///< Objects for which a peer has another build.
   /// Why the node is not ready. Releases up to 0.3.0 report only `unready_because`.

@@ -127,6 +127,7 @@ dashboard::NodeReport StatusReporter::report() const {
   made.disk_full = control_.disk()->is_full();
   if (control_.revisions() != nullptr) control_.revisions()->add_to(made);
   add_histories(made);
+  made.quota_warning = environment_.service().memory().warning(name(environment_.self()));
   made.mixed_builds = control_.codes().peers().objects_with_other_builds();
   control_.backups().add_to(made);
   for (const auto& [peer, time] : control_.health().probes().round_trips(environment_.now())) {

@@ -79,6 +79,7 @@ export interface NodeReport {
   change: string;
   revision_refused: boolean;
   refused_for_memory: boolean;
+  quota_warning: string;
   refuses_clients: boolean;
   unapplied_plugins: string[];
   mixed_builds: string[];

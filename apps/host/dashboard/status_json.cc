@@ -79,7 +79,7 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(
     memory_resident_bytes, memory_limit_bytes, data_bytes, disk_free_bytes, disk_total_bytes,
     instances, plugins, load, events, store_damaged, writes_refused_because, disk_full, revision,
     change, revision_refused, links, backups, certificate_seconds_left, commands, errors,
-    refused_for_memory, refuses_clients, unapplied_plugins, mixed_builds, conditions,
+    refused_for_memory, quota_warning, refuses_clients, unapplied_plugins, mixed_builds, conditions,
     other_histories, absent_founders, founds_by_majority)
 
 void to_json(nlohmann::json& out, const NodeStatus& node) {

@@ -26,12 +26,16 @@ void MemoryReclaimer::on_check() {
   check_timer_.start_after(heap_check_interval);
   retired_.review();
   std::uint64_t stored = 0;
+  for (const auto& each : service_.supervisors()) {
+    if (const ManagedObject* const replica = each->replica()) stored += replica->memory_used();
+  }
+  // The quotas overlap, because each includes the memory that no object uses.
   std::uint64_t quotas = 0;
   for (const auto& each : service_.supervisors()) {
     const ManagedObject* const replica = each->replica();
     if (replica == nullptr) continue;
-    stored += replica->memory_used();
-    quotas += std::min(each->memory_quota(), no_memory_quota - quotas);
+    const std::uint64_t others = stored - replica->memory_used();
+    quotas = std::max(quotas, others + std::min(each->memory_quota(), no_memory_quota - others));
   }
   if (quotas == 0) return;
   stored_max_ = std::max(stored_max_, stored);

@@ -49,8 +49,6 @@ Result<NodeRuntime::ApplyReload> NodeRuntime::prepare_reload(const Deployment& d
     use_tables(next);
     if (driver_->has_failed()) return;
     objects_->reload();
-    // The default quota depends on the objects that the first call has started.
-    if (!next.recovered.empty()) objects_->reload();
     environment_->disk().follow_instances();
     control_->follow_service();
     for (const Task& part : parts) part();

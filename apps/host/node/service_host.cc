@@ -8,11 +8,11 @@
 #include <utility>
 
 #include "apps/assembly/backend_probe.h"
+#include "apps/host/node/memory_capacity.h"
 #include "apps/host/node/memory_reclaimer.h"
 #include "apps/host/os/copy_guard.h"
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"
-#include "apps/host/os/memory_limits.h"
 #include "apps/service/resp_settings.h"
 
 namespace parley {
@@ -23,12 +23,6 @@ constexpr Duration logged_time_slack = 5s;
 
 double in_seconds(Duration span) {
   return std::chrono::duration<double>{span}.count();
-}
-
-/// The host of an address, with one name for every loopback address.
-std::string machine_of(const std::string& address) {
-  const std::string host = address.substr(0, address.rfind(':'));
-  return host.starts_with("127.") || host == "[::1]" ? "localhost" : host;
 }
 
 bool agrees_on_time(const ReplicaSupervisor& supervisor, PrincipalId self) {
@@ -50,13 +44,26 @@ class ServiceLoopTimer final : public ServiceDriver::Timer {
 }  // namespace
 
 void ServiceHost::start() {
-  service_.start(derived_quota());
+  service_.start();
+  warn_of_quota();
   reclaimer_ = std::make_shared<MemoryReclaimer>(loop_, service_);
   driver_.attach_before_input([this](SteadyClock::time_point time) {
     for (const ServiceRequest& report : service_.overdue_reports(time.time_since_epoch())) {
       driver_.tell(report.instance, report.port, report.value);
     }
   });
+}
+
+void ServiceHost::reload() {
+  service_.reload();
+  warn_of_quota();
+}
+
+void ServiceHost::warn_of_quota() {
+  const std::string warning =
+      configured_quota_warning(service_.tables(), {service_.self(), nodes_in_process_});
+  if (std::exchange(quota_warning_, warning) != warning && !warning.empty())
+    log_warning(node_name(), warning);
 }
 
 Capabilities ServiceHost::probe_capabilities(const ObjectEntry& object,
@@ -80,30 +87,8 @@ const std::string& ServiceHost::node_name() const {
   return service_.tables().deployment.principals[service_.self().value].name;
 }
 
-std::uint64_t ServiceHost::derived_quota() const {
-  const std::vector<PrincipalEntry>& principals = service_.tables().deployment.principals;
-  const std::string own = machine_of(principals[service_.self().value].address);
-  MemorySharing sharing{0, 0};
-  PrincipalSet neighbours;
-  for (const auto& each : service_.supervisors()) {
-    if (!each->has_quota()) continue;
-    sharing.copies_state |= !each->shares_memory();
-    // Counting both instances of a handover would halve the quota, and refuse writes meanwhile.
-    const ObjectEntry* const object = service_.tables().deployment.object(each->route().id);
-    if (object == nullptr) continue;
-    const InstanceRoute* const source = service_.tables().instance(object->predecessor);
-    if (source != nullptr && source->hosts.contains(service_.self())) continue;
-    sharing.in_process += std::min(nodes_in_process_, each->route().hosts.size());
-    each->route().hosts.for_each([&](PrincipalId host) {
-      if (machine_of(principals[host.value].address) != own) return;
-      ++sharing.on_machine;
-      neighbours.insert(host);
-    });
-  }
-  sharing.on_machine = std::max(sharing.on_machine, sharing.in_process);
-  sharing.nodes_in_process = std::min<std::uint64_t>(nodes_in_process_, sharing.in_process);
-  sharing.nodes_on_machine = std::max<std::uint64_t>(neighbours.size(), sharing.nodes_in_process);
-  return sharing.in_process == 0 ? 0 : default_memory_quota(read_memory_limits(), sharing);
+std::uint64_t ServiceHost::capacity_for(const InstanceRoute& route) const {
+  return memory_capacity(service_.tables(), route, {service_.self(), nodes_in_process_});
 }
 
 std::function<bool()> ServiceHost::watch_copies(InstanceId object) {
@@ -116,7 +101,9 @@ std::function<bool()> ServiceHost::watch_copies(InstanceId object) {
 void ServiceHost::on_supervised(const ReplicaSupervisor& supervisor) {
   Logged& logged = logged_[supervisor.route().id];
   const std::uint64_t quota = supervisor.memory_quota();
-  if (std::exchange(logged.quota, quota) != quota && quota != no_memory_quota) {
+  if (quota != no_memory_quota &&
+      is_quota_worth_logging(logged.quota, quota, supervisor.has_configured_quota())) {
+    logged.quota = quota;
     log_info(node_name(), fmt::format("object {}: the memory quota is {} bytes",
                                       supervisor.route().name, quota));
   }

@@ -33,7 +33,7 @@ class ServiceHost final : private ServiceDriver {
     reclaimer_.reset();
     service_.stop();
   }
-  void reload() { service_.reload(derived_quota()); }
+  void reload();
   void add_metrics(MetricsText& out) const;
 
  private:
@@ -63,10 +63,11 @@ class ServiceHost final : private ServiceDriver {
     driver_.request(instance, port, value, timeout, std::move(answer));
   }
   void on_supervised(const ReplicaSupervisor& supervisor) override;
+  std::uint64_t capacity_for(const InstanceRoute& route) const override;
   std::function<bool()> watch_copies(InstanceId object) override;
   Capabilities probe_capabilities(const ObjectEntry& object, const Tables& tables) const override;
 
-  std::uint64_t derived_quota() const;
+  void warn_of_quota();
   void log_clock_changes(const ReplicaSupervisor& supervisor, Logged& logged) const;
   const std::string& node_name() const;
 
@@ -74,6 +75,7 @@ class ServiceHost final : private ServiceDriver {
   Driver& driver_;
   std::size_t nodes_in_process_;
   std::map<InstanceId, Logged> logged_;
+  std::string quota_warning_;  ///< As last logged.
   resp::CallTargets targets_;
   ObjectService service_;
   std::shared_ptr<MemoryReclaimer> reclaimer_;

@@ -127,13 +127,12 @@ std::uint64_t default_memory_quota(const MemoryLimits& limits, const MemoryShari
   const std::uint64_t resident = std::min(limits.physical, limits.cgroup.value_or(UINT64_MAX));
   const std::uint64_t room =
       minus_or_zero(resident / sharing.nodes_on_machine, idle_resident_bytes);
-  std::uint64_t quota = quota_of_node(room, idle_resident_bytes, sharing.copies_state) *
-                        sharing.nodes_on_machine / sharing.on_machine;
+  std::uint64_t quota = quota_of_node(room, idle_resident_bytes, sharing.copies_state);
   if (limits.address_space) {
     const std::uint64_t nodes = sharing.nodes_in_process;
     const std::uint64_t of_node = quota_of_node(
         *limits.address_space / nodes, limits.idle_address_space / nodes, sharing.copies_state);
-    quota = std::min(quota, of_node * nodes / sharing.in_process);
+    quota = std::min(quota, of_node);
   }
   return std::max<std::uint64_t>(quota / one_mib, 1) * one_mib;
 }

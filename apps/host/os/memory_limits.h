@@ -18,13 +18,11 @@ struct MemoryLimits {
   std::uint64_t idle_address_space = 0;  ///< What was subtracted for those.
 };
 
-/// How many replicas with a quota share each kind of limit, and on how many nodes. At least 1 each.
+/// How many of an object's hosts share each kind of limit. At least 1 each.
 struct MemorySharing {
-  std::uint64_t in_process = 1;
-  std::uint64_t on_machine = 1;
   std::uint64_t nodes_in_process = 1;
   std::uint64_t nodes_on_machine = 1;
-  bool copies_state = false;  ///< An object or a backend makes whole copies of its state.
+  bool copies_state = false;  ///< The object or its backend makes whole copies of the state.
 };
 
 MemoryLimits read_memory_limits();
@@ -33,7 +31,7 @@ std::uint64_t lowest_memory_limit();
 /// where /proc and /sys are.
 std::optional<std::uint64_t> read_cgroup_memory_limit(const std::filesystem::path& root);
 
-/// The quota of each replica (docs/operating/sizing.md). In whole MiB, at least one.
+/// The quota of a node's only object (docs/operating/sizing.md). In whole MiB, at least one.
 std::uint64_t default_memory_quota(const MemoryLimits& limits, const MemorySharing& sharing);
 
 /// Under an address-space limit, gives threads that start from now on smaller stacks. The usual

@@ -202,9 +202,12 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
     if (!parts_.service.running() || cluster_version() <= cluster_version_waits) return;
     const ObjectStatus object = parts_.objects.status(facts_.instance);
     if (object.memory_quota == 0) return;
+    const bool is_configured = resp_of(parts_.tables.deployment).memory_quota > 0;
+    if (is_quota_worth_logging(logged_quota_, object.memory_quota, is_configured))
+      logged_quota_ = object.memory_quota;
     const std::string text = describe_limits(
         limits_of_full_store(resp_of(parts_.tables.deployment),
-                             {memory_.limit, object.memory_quota, memory_.has_cautious_quota}));
+                             {memory_.limit, logged_quota_, memory_.has_cautious_quota}));
     if (std::exchange(logged_limits_, text) != text) log_info(facts_.node, text);
   }
 
@@ -339,6 +342,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
   PortStatus counted_before_{};  ///< The last CONFIG RESETSTAT.
   ClientMemory memory_{lowest_memory_limit()};
   std::string logged_limits_;
+  std::uint64_t logged_quota_ = no_memory_quota;
   LoopTimer memory_timer_{parts_.loop, [this] { follow_stored_data(); }};
   ClientBuffers buffers_;
   DownloadWatch downloads_{parts_.loop, facts_.node, parts_.objects.background()};

@@ -9,6 +9,7 @@
 #include "apps/assembly/plugin_uses.h"
 #include "apps/control/revision/plugin_pin.h"
 #include "apps/host/deployment/setting_warnings.h"
+#include "apps/host/node/memory_capacity.h"
 #include "apps/host/revision/base_comment.h"
 #include "apps/host/revision/founding_key.h"
 #include "apps/host/revision/settings.h"
@@ -18,6 +19,7 @@
 #include "apps/host/startup/isolated_builds.h"
 #include "apps/host/startup/pinned_builds.h"
 #include "apps/host/storage/local_record.h"
+#include "apps/service/resp_settings.h"
 #include "core/loader/sha256.h"
 #include "core/text/text.h"
 
@@ -223,6 +225,17 @@ Result<std::shared_ptr<const Tables>> OpenedDeployment::tables(ProcessorClock cl
 Result<std::shared_ptr<const Tables>> OpenedDeployment::tables_to_inspect() const {
   if (with_stand_ins == nullptr) return tables();
   return make_tables(deployment, *with_stand_ins, &sha256, exploration);
+}
+
+std::string OpenedDeployment::quota_warning(std::span<const PrincipalId> nodes) const {
+  if (resp_of(deployment).memory_quota == 0 || nodes.empty()) return {};
+  const auto made = tables_to_inspect();
+  if (!made) return {};  // The caller's own checks report that error.
+  for (const PrincipalId node : nodes) {
+    std::string warning = configured_quota_warning(**made, {node, nodes.size()});
+    if (!warning.empty()) return warning;
+  }
+  return {};
 }
 
 std::variant<OpenedDeployment, int> open_deployment(const std::filesystem::path& file,

@@ -86,6 +86,9 @@ struct OpenedDeployment {
                                                PluginObserver observer = nullptr) const;
   /// For a command that applies no method, and so needs no class of an application.
   Result<std::shared_ptr<const Tables>> tables_to_inspect() const;
+  /// Empty unless one of these nodes, if this process ran them, could not hold the configured
+  /// quota.
+  std::string quota_warning(std::span<const PrincipalId> nodes) const;
 };
 
 /// The deployment, or what to exit with. Either way everything that there is to

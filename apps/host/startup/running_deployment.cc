@@ -189,6 +189,7 @@ std::variant<OpenedDeployment, int> RunningDeployment::open(const std::vector<st
   set_log_format(places.log_format);
   data_dir_ = places.data_dir;
   directories_ = node_directories(places, nodes);
+  nodes_ = nodes;
   first_node_ = nodes.empty() ? places.principals.front().name : nodes.front();
   Result<std::optional<OpenedDeployment>> stored = open_chosen(own, nodes);
   if (stored && !*stored) return opening;
@@ -556,6 +557,12 @@ Status RunningDeployment::check_plan(const Revision& current, revision::ChangePl
   }
   if (Status fits = check_transition(*during, *after, nodes); !fits) return fits;
   if (Status fits = check_ado_handovers(plan.next, during->deployment); !fits) return fits;
+  // `parley status` reports a quota that was too large already.
+  if (const auto local = chosen_nodes(after->deployment, nodes_)) {
+    std::string warning = after->quota_warning(*local);
+    if (!warning.empty() && warning != before->quota_warning(*local))
+      plan.warnings.push_back(std::move(warning));
+  }
   const bool makes_keys =
       will_apply && has_all_nodes_here(plan.next, data_dir_, keys_directory(during->deployment));
   return makes_keys ? make_missing_keys(*during) : Status{};

@@ -93,7 +93,8 @@ class RunningDeployment final : public revision::RevisionSource {
   NodePlugins plugins_{file_};
   RevisionReader::Cache cache_;  ///< Cleared when the operator may have replaced a plugin.
   std::string data_dir_;
-  std::string first_node_;  ///< Names the process in the log.
+  std::string first_node_;          ///< Names the process in the log.
+  std::vector<std::string> nodes_;  ///< As given to `open`.
   std::vector<FilePath> directories_;
   JoinOptions joining_;
   bool follows_file_ = false;

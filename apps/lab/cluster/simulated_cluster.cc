@@ -125,7 +125,7 @@ void SimulatedCluster::on_booted(PrincipalId node) {
   if (setting_.has_whole_nodes) {
     slots_[node.value].process->start();
   } else if (has_services()) {
-    hosts_.service(node).start(hosts_.quota());
+    hosts_.service(node).start();
   }
   notify(&ClusterObserver::on_tables, node);
   for (ClusterObserver* const each : observers_) each->on_booted(node);

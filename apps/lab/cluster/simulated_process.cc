@@ -31,7 +31,7 @@ Status SimulatedProcess::prepare(Boot& boot) {
 
 void SimulatedProcess::start() {
   control_.follow_kernel();
-  service().start(cluster_.hosts().quota());
+  service().start();
   if (const Status started = control_.start(); !started) shut_down(started.error());
 }
 
@@ -190,7 +190,7 @@ Status SimulatedProcess::take(const revision::SharedRevision& revision,
   }
   cluster_.world().reload(node_, reload);
   control_.follow_kernel();
-  service().reload(cluster_.hosts().quota());
+  service().reload();
   control_.follow_service();
   cluster_.notify(&ClusterObserver::on_tables, node_);
   // The next start erases what is left.

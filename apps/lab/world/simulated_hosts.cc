@@ -59,6 +59,7 @@ class SimulatedHosts::Host final : public ServiceDriver {
   SharedMembership membership(InstanceId instance) const override {
     return all_.world_.kernel(node_)->membership(instance);
   }
+  std::uint64_t capacity_for(const InstanceRoute& /*route*/) const override { return all_.quota(); }
   std::function<bool()> watch_copies(InstanceId /*object*/) override {
     return [this] { return all_.short_of_memory_.contains(node_); };
   }

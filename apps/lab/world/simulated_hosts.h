@@ -22,7 +22,7 @@ class SimulatedHosts {
  public:
   using Task = ServiceDriver::Task;
 
-  /// `world` and `tables` outlive it. Each node offers `quota` unless the deployment sets one.
+  /// `world` and `tables` outlive it. The objects of each node share `quota`.
   SimulatedHosts(World& world, const Tables& tables, const ServiceOptions& options,
                  std::uint64_t quota);
   ~SimulatedHosts();

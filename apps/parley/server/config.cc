@@ -121,7 +121,7 @@ int check_as_run(const ConfigOptions& options) {
     fmt::print("{}", opened.warnings_json);
     return exit_code::ok;
   }
-  for (const std::string& warning : startup_warnings(opened.deployment, startup.local_nodes)) {
+  for (const std::string& warning : startup_warnings(opened, startup.local_nodes)) {
     fmt::print(stderr, "warning: {}\n", warning);
   }
   note_founding_by_majority(opened);

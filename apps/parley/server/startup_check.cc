@@ -122,9 +122,12 @@ Status check_startup(const OpenedDeployment& opened, const StartupCheck& check) 
   return {};
 }
 
-std::vector<std::string> startup_warnings(const Deployment& deployment,
+std::vector<std::string> startup_warnings(const OpenedDeployment& opened,
                                           std::span<const PrincipalId> local_nodes) {
+  const Deployment& deployment = opened.deployment;
   std::vector<std::string> warnings;
+  if (std::string quota = opened.quota_warning(local_nodes); !quota.empty())
+    warnings.push_back(std::move(quota));
   for (const PrincipalId node : local_nodes) {
     const PrincipalEntry& principal = deployment.principals[node.value];
     if (principal.listen.empty() || check_listener(principal, "address", principal.address))

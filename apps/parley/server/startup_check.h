@@ -24,7 +24,7 @@ struct StartupCheck {
 Status check_startup(const OpenedDeployment& opened, const StartupCheck& check);
 
 /// Likely mistakes that do not keep the nodes from starting, and limits of the check above.
-std::vector<std::string> startup_warnings(const Deployment& deployment,
+std::vector<std::string> startup_warnings(const OpenedDeployment& opened,
                                           std::span<const PrincipalId> local_nodes);
 
 }  // namespace parley

@@ -3,6 +3,7 @@
 
 #include <gtest/gtest.h>
 
+#include "apps/service/memory_shares.h"
 #include "apps/service/quota_offers.h"
 #include "core/objects/session_object.h"
 #include "tests/fixtures/counter_object.h"
@@ -169,6 +170,75 @@ TEST(QuotaOffersTest, OneByzantineReplicaCannotChooseTheQuota) {
     EXPECT_EQ(offers.byzantine_proposal(client, members).bytes, forged == 0 ? 100U : 200U);
     offers.set(client, {77, true});
     EXPECT_EQ(offers.byzantine_proposal(client, members).bytes, 77U);
+  }
+}
+
+constexpr std::uint64_t mib = 1 << 20;
+
+MemoryShares shares_of(const std::vector<std::pair<std::string, MemoryUse>>& objects) {
+  MemoryShares shares;
+  std::uint16_t id = 0;
+  for (const auto& [name, use] : objects) {
+    shares.set(name, InstanceId{id++}, {use.capacity * mib, use.configured * mib, use.used * mib});
+  }
+  return shares;
+}
+
+TEST(MemorySharesTest, EachObjectMayUseWhatTheOthersDoNotHold) {
+  const struct {
+    const char* what;
+    std::vector<std::pair<std::string, MemoryUse>> objects;  ///< In MiB.
+    std::vector<std::uint64_t> quotas;
+    std::string warning{};
+  } cases[] = {
+      {"alone", {{"a", {800, 0, 500}}}, {800}},
+      {"a new object", {{"a", {800, 0, 500}}, {"b", {800}}}, {800, 301}},
+      {"it has grown", {{"a", {800, 0, 500}}, {"b", {800, 0, 301}}}, {500, 301}},
+      {"beside a full one", {{"a", {800, 0, 850}}, {"b", {800, 0, 1}}}, {800, 1}},
+      {"three", {{"a", {800, 0, 101}}, {"b", {800, 0, 201}}, {"c", {800}}}, {600, 700, 500}},
+      {"copies count more", {{"a", {800, 0, 401}}, {"b", {200, 0, 51}}}, {600, 100}},
+      {"a handover", {{"a", {800, 0, 501}}, {"a", {800, 0, 400}}, {"b", {800}}}, {800, 800, 300}},
+      {"a reservation", {{"a", {800, 301}}, {"b", {800, 0, 500}}}, {301, 500}},
+      {"an eighth stays", {{"a", {800, 800}}, {"b", {800}}}, {800, 101}},
+      {"until it is used", {{"a", {800, 800, 800}}, {"b", {800}}}, {800, 1}},
+      {"too large",
+       {{"a", {800, 801}}},
+       {801},
+       "memory_quota is 801 MiB, but r1 can safely hold only 800 MiB of a, and may run out of "
+       "memory"},
+      {"too large now",
+       {{"a", {800, 500}}, {"b", {800, 0, 401}}},
+       {500, 301},
+       "memory_quota is 500 MiB, but r1 can safely hold only 400 MiB of a beside its other "
+       "objects, and may run out of memory"},
+  };
+  for (const auto& [what, objects, quotas, warning] : cases) {
+    const MemoryShares shares = shares_of(objects);
+    for (std::size_t id = 0; id < quotas.size(); ++id)
+      EXPECT_EQ(shares.quota_of(InstanceId{static_cast<std::uint16_t>(id)}), quotas[id] * mib)
+          << what << ' ' << id;
+    EXPECT_EQ(shares.warning("r1"), warning) << what;
+  }
+}
+
+TEST(MemorySharesTest, AnObjectThatFillsItsQuotaPushesNoOtherOverItsOwn) {
+  const InstanceId first{0};
+  const InstanceId second{1};
+  for (const std::uint64_t capacity : {57 * mib, 20 * mib, 170 * mib}) {
+    for (std::uint64_t used = 0; used <= 57 * mib; used += mib / 4) {
+      MemoryShares shares;
+      shares.set("a", first, {57 * mib, 0, used});
+      shares.set("b", second, {capacity});
+      ASSERT_EQ(shares.quota_of(first), 57 * mib);
+      const std::uint64_t filled = shares.quota_of(second);
+      shares.set("b", second, {capacity, 0, filled});
+      ASSERT_GE(shares.quota_of(first), used);
+      // Each may exceed its part of the memory by one MiB.
+      ASSERT_LE((std::max(used, mib) - mib) * capacity + (filled - mib) * 57 * mib,
+                57 * mib * capacity);
+      shares.erase(second);
+      ASSERT_EQ(shares.quota_of(first), 57 * mib);
+    }
   }
 }
 

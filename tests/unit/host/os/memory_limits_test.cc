@@ -55,11 +55,10 @@ TEST(DefaultQuotaTest, TheTightestLimitDecidesAndIsShared) {
       {{16384 * mib}, {}, 5570},
       {{8192 * mib, 1024 * mib}, {}, 348},
       {{8192 * mib, {}, 932 * mib, 92 * mib}, {}, 348},
-      {{3072 * mib}, {.on_machine = 3, .nodes_on_machine = 3}, 348},
-      {{1024 * mib}, {.in_process = 12, .on_machine = 12}, 348 / 12},
+      {{3072 * mib}, {.nodes_on_machine = 3}, 348},
       {{1024 * mib}, {.copies_state = true}, 120},
       {capped, {}, 34},
-      {capped, {3, 3, 3, 3}, 9},
+      {capped, {3, 3}, 9},
   };
   for (const auto& [limits, sharing, quota_mib] : cases) {
     EXPECT_EQ(default_memory_quota(limits, sharing), quota_mib * mib);

@@ -1,0 +1,86 @@
+// SPDX-License-Identifier: Apache-2.0
+#include "apps/service/memory_shares.h"
+
+#include <algorithm>
+
+#include "core/kernel/tables.h"
+#include "core/objects/session_object.h"
+
+namespace parley {
+namespace {
+
+/// Objects are counted in whole units, so that quotas do not change with every write.
+constexpr std::uint64_t share_unit = std::uint64_t{1} << 20;
+
+/// The units that an object withholds from one with `capacity`.
+std::uint64_t withheld_units(const MemoryUse& use, std::uint64_t capacity) {
+  // A configured quota is reserved. If it could reserve everything, then an ambitious setting would
+  // stop all other objects although the memory is unused.
+  const std::uint64_t reserved = std::min(use.configured, use.capacity / 8 * 7);
+  const std::uint64_t held = std::min(std::max(use.used, reserved), use.capacity);
+  // The last unit is not counted. Every object may store one unit, even beside a full one, and
+  // doing so must not push that one over its quota.
+  const std::uint64_t units = held == 0 ? 0 : (held - 1) / share_unit;
+  return units * (capacity / share_unit) / std::max<std::uint64_t>(use.capacity / share_unit, 1);
+}
+
+std::string whole_mebibytes(std::uint64_t bytes) {
+  return std::to_string((bytes + share_unit - 1) / share_unit) + " MiB";
+}
+
+}  // namespace
+
+void MemoryShares::set(std::string_view object, InstanceId instance, const MemoryUse& use) {
+  Instance& known = instances_[instance];
+  known.object = object;
+  known.use = use;
+}
+
+std::uint64_t MemoryShares::available_to(const Instance& own) const {
+  const std::uint64_t capacity = own.use.capacity;
+  if (capacity == no_memory_quota) return capacity;
+  std::map<std::string_view, std::uint64_t> withheld;
+  for (const auto& [id, other] : instances_) {
+    if (other.object == own.object) continue;
+    std::uint64_t& units = withheld[other.object];
+    units = std::max(units, withheld_units(other.use, capacity));
+  }
+  std::uint64_t left = capacity;
+  for (const auto& [object, units] : withheld) left -= std::min(left, units * share_unit);
+  return std::max(left, std::min(capacity, share_unit));
+}
+
+std::uint64_t MemoryShares::quota_of(InstanceId instance) const {
+  const Instance& own = instances_.at(instance);
+  return own.use.configured > 0 ? own.use.configured : available_to(own);
+}
+
+std::string MemoryShares::warning(std::string_view node) const {
+  for (const auto& [id, each] : instances_) {
+    if (each.use.configured == 0) continue;
+    const std::uint64_t available = available_to(each);
+    if (each.use.configured <= available) continue;
+    return "memory_quota is " + whole_mebibytes(each.use.configured) + ", but " +
+           std::string{node} + " can safely hold only " + whole_mebibytes(available) + " of " +
+           each.object + (available < each.use.capacity ? " beside its other objects" : "") +
+           ", and may run out of memory";
+  }
+  return {};
+}
+
+bool never_copies_state(const Tables& tables, const InstanceRoute& route) {
+  const auto* const object = dynamic_cast<const SessionObject*>(tables.initial_state(route.id));
+  if (object == nullptr || object->managed() == nullptr) return false;
+  // A volatile store holds its snapshots in memory, and a trace begins with the whole log.
+  const StoreFactory* const store = tables.catalogue->store(route.store.name);
+  return object->managed()->shares_memory() && route.streams_recovery && store != nullptr &&
+         store->durable() && tables.deployment.trace.file.empty();
+}
+
+bool is_quota_worth_logging(std::uint64_t logged, std::uint64_t quota, bool is_configured) {
+  if (quota == logged) return false;
+  if (is_configured || logged == no_memory_quota) return true;
+  return std::max(logged, quota) - std::min(logged, quota) > std::max(logged / 8, 8 * share_unit);
+}
+
+}  // namespace parley
