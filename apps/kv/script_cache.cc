@@ -56,8 +56,8 @@ CommandReply ScriptCache::load(const Object& empty, std::string_view text) {
   scripts_.push_front({*sha, std::string{text}});
   by_sha_.emplace(scripts_.front().sha, scripts_.begin());
   by_text_.emplace(scripts_.front().text, scripts_.begin());
-  bytes_ += text.size();
-  while (scripts_.size() > scripts_max || bytes_ > bytes_max) evict_oldest();
+  bytes_ += script_overhead + text.size();
+  while (bytes_ > bytes_max) evict_oldest();
   return reply;
 }
 
@@ -72,7 +72,7 @@ void ScriptCache::evict_oldest() {
   const Script& oldest = scripts_.back();
   by_sha_.erase(oldest.sha);
   by_text_.erase(oldest.text);
-  bytes_ -= oldest.text.size();
+  bytes_ -= script_overhead + oldest.text.size();
   scripts_.pop_back();
 }
 

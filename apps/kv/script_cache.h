@@ -15,9 +15,9 @@ namespace parley::resp {
 
 class ScriptCache {
  public:
-  /// Beyond either limit, the least recently used scripts are evicted.
-  static constexpr std::size_t scripts_max = 1'000;
+  /// Beyond this size, the least recently used scripts are evicted.
   static constexpr std::size_t bytes_max = std::size_t{16} << 20;
+  static constexpr std::size_t script_overhead = 256;  ///< Counted on top of each text.
   static constexpr std::size_t text_size_max = std::size_t{1} << 20;
 
   ScriptCache() = default;

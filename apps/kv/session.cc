@@ -288,7 +288,7 @@ void Session::queue(Words words, const OwnCommand* own) {
   Words query = own == nullptr || own->id == OwnCommandId::Info
                     ? Words{}
                     : Consultation{own, words}.store_query(facts_, host_);
-  if (transaction_.queue(std::move(words), own != nullptr, std::move(query))) {
+  if (transaction_.queue(std::move(words), own != nullptr, std::move(query), queued_database_)) {
     return reply({CommandReply::Status{"QUEUED"}});
   }
   transaction_.spoil();

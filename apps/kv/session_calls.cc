@@ -62,7 +62,9 @@ CommandReply Session::watch_versions(Words& keys, const CommandReply& answer) {
     }
     if (transaction_.watch(std::move(keys[i]), *std::move(version), database_)) continue;
     host_.count_error(ErrorKind::Command);
-    return failure("ERR too many keys are watched");
+    return failure("ERR too many keys are watched: they and the transaction may have " +
+                   std::to_string(facts_.limits.request_max) + " bytes in " +
+                   std::to_string(Transaction::words_max) + " words");
   }
   return ok_reply();
 }

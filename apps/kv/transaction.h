@@ -4,8 +4,9 @@
 // Pure and bounded.
 #pragma once
 
-#include <algorithm>
+#include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -24,10 +25,15 @@ class Transaction {
     std::string key;
     std::string version;
     std::uint32_t database;
+
+    friend bool operator<(const Watched& a, const Watched& b) {
+      return std::tie(a.database, a.key) < std::tie(b.database, b.key);
+    }
   };
   static constexpr std::size_t items_max = 262'144;
-  /// Leaves room in one method for the watched keys.
-  static constexpr std::size_t words_max = 1'048'576 - 4'096;
+  /// Of the commands and watched keys together. The encoding of a method has room for a few more,
+  /// which its prefixes take.
+  static constexpr std::size_t words_max = 1'048'576 - 64;
 
   explicit Transaction(std::size_t bytes_max) : bytes_max_(bytes_max) {}
 
@@ -39,9 +45,10 @@ class Transaction {
   /// A key that the client relies on is not watched, so the next EXEC must not run.
   void fail_watch() { watch_failed_ = true; }
   /// False, and no effect: there is no room.
-  bool queue(Words words, bool own, Words query = {}) {
-    // In the method a command also has its count, and perhaps PARLEY.DB and a number.
-    const std::size_t words_count = words_count_ + words.size() + query.size() + 3;
+  bool queue(Words words, bool own, Words query, std::uint32_t database) {
+    // In the method a command also has its count, and outside database 0 PARLEY.DB and a number.
+    const std::size_t words_count =
+        words_count_ + words.size() + query.size() + (database == 0 ? 1 : 3);
     if (items_.size() >= items_max || words_count > words_max ||
         !takes(size_of(words) + size_of(query)))
       return false;
@@ -50,34 +57,35 @@ class Transaction {
     return true;
   }
 
-  bool watches(std::string_view key, std::uint32_t database) const {
-    return std::any_of(watched_.begin(), watched_.end(), [&](const Watched& each) {
-      return each.key == key && each.database == database;
-    });
-  }
   /// Effect: remembers the version of a key; the first one counts. False: no room.
   bool watch(std::string key, std::string version, std::uint32_t database) {
-    if (watches(key, database)) return true;
-    if (watched_.size() >= watched_max || !takes(key.size() + version.size())) return false;
-    watched_.push_back({std::move(key), std::move(version), database});
+    Watched added{std::move(key), std::move(version), database};
+    if (watched_.contains(added)) return true;
+    if (words_count_ + watched_words > words_max || !takes(size_of(added))) return false;
+    words_count_ += watched_words;
+    watched_.insert(std::move(added));
     return true;
   }
   void unwatch() {
-    for (const Watched& each : watched_) bytes_ -= each.key.size() + each.version.size();
+    for (const Watched& each : watched_) bytes_ -= size_of(each);
+    words_count_ -= watched_words * watched_.size();
     watched_.clear();
     watch_failed_ = false;
   }
 
   std::size_t bytes() const { return bytes_; }
   const std::vector<Item>& items() const { return items_; }
-  const std::vector<Watched>& watched() const { return watched_; }
+  const std::set<Watched>& watched() const { return watched_; }
   /// Effect: over, however it ended; nothing is watched any more.
   Transaction end() { return std::exchange(*this, Transaction{bytes_max_}); }
 
  private:
-  // Few, because each WATCH compares with all of them.
-  static constexpr std::size_t watched_max = 1'024;
+  static constexpr std::size_t watched_words = 2;  ///< The key and its version.
 
+  static std::size_t size_of(const Watched& watched) {
+    constexpr std::size_t overhead = 128;
+    return overhead + watched.key.size() + watched.version.size();
+  }
   static std::size_t size_of(const Words& words) {
     std::size_t size = 0;
     for (const std::string& word : words) size += word.size() + sizeof(word);
@@ -96,7 +104,7 @@ class Transaction {
   bool spoiled_ = false;
   bool watch_failed_ = false;
   std::vector<Item> items_;
-  std::vector<Watched> watched_;
+  std::set<Watched> watched_;
 };
 
 }  // namespace parley::resp

@@ -7,8 +7,6 @@
 namespace parley::resp {
 namespace {
 
-/// Every changed key is compared with every prefix.
-constexpr std::size_t tracked_prefixes_max = 4'096;
 constexpr std::size_t tracked_prefix_size_max = 1'024;
 
 /// Why a client with the mode `present`, which may be null, cannot have `wanted`.
@@ -30,15 +28,32 @@ std::string_view mode_conflict(const TrackingMode* present, const TrackingMode& 
   return {};
 }
 
-/// The first `added` prefixes are new.
-std::optional<CommandReply> prefix_overlap(const Words& prefixes, std::size_t added) {
-  for (std::size_t i = 0; i < added; ++i) {
-    for (std::size_t j = i + 1; j < prefixes.size(); ++j) {
-      if (!prefixes[i].starts_with(prefixes[j]) && !prefixes[j].starts_with(prefixes[i])) continue;
-      return failure("ERR Prefix " + quoted_word(prefixes[i]) + " overlaps with " +
-                     (j < added ? "another provided" : "an existing") + " prefix " +
-                     quoted_word(prefixes[j]) + ". Prefixes for a single client must not overlap.");
-    }
+/// One of `others` that begins with `prefix`, or with which it begins; null if there is none. Only
+/// the empty prefix may overlap with others in the set, so its neighbours in the order decide.
+const std::string* overlapping_prefix(const std::string& prefix,
+                                      const std::set<std::string>& others) {
+  if (others.empty()) return nullptr;
+  if (others.begin()->empty()) return &*others.begin();
+  const auto next = others.lower_bound(prefix);
+  if (next != others.end() && next->starts_with(prefix)) return &*next;
+  return next != others.begin() && prefix.starts_with(*std::prev(next)) ? &*std::prev(next)
+                                                                        : nullptr;
+}
+
+/// `present` may be null.
+std::optional<CommandReply> prefix_overlap(const Words& added, const TrackingMode* present) {
+  const auto refusal = [](const std::string& one, const char* kind, const std::string& other) {
+    return failure("ERR Prefix " + quoted_word(one) + " overlaps with " + kind + " prefix " +
+                   quoted_word(other) + ". Prefixes for a single client must not overlap.");
+  };
+  std::set<std::string> earlier;
+  for (const std::string& prefix : added) {
+    if (const std::string* const other = overlapping_prefix(prefix, earlier))
+      return refusal(*other, "another provided", prefix);
+    const std::string* const existing =
+        present == nullptr ? nullptr : overlapping_prefix(prefix, present->prefixes);
+    if (existing != nullptr) return refusal(prefix, "an existing", *existing);
+    earlier.insert(prefix);
   }
   return std::nullopt;
 }
@@ -72,6 +87,7 @@ std::int64_t ClientTracking::redirect() const {
 
 std::optional<CommandReply> ClientTracking::read_options(const Words& words, TrackingMode& wanted,
                                                          Words& prefixes) {
+  std::size_t prefix_bytes = host_.tracker.prefix_bytes();
   for (std::size_t i = 3; i < words.size(); ++i) {
     const std::string option = lower_case(words[i]);
     const bool has_value = i + 1 < words.size();
@@ -84,9 +100,13 @@ std::optional<CommandReply> ClientTracking::read_options(const Words& words, Tra
       if (host_.find_session(wanted.redirect) == nullptr)
         return failure("ERR The client ID you want redirect to does not exist");
     } else if (option == "prefix" && has_value) {
-      if (prefixes.emplace_back(words[++i]).size() > tracked_prefix_size_max ||
-          host_.tracker.prefixes_count() + prefixes.size() > tracked_prefixes_max) {
-        return failure("ERR a node tracks at most 4096 prefixes of up to 1024 bytes");
+      if (prefixes.emplace_back(words[++i]).size() > tracked_prefix_size_max)
+        return failure("ERR a prefix has at most " + std::to_string(tracked_prefix_size_max) +
+                       " bytes");
+      prefix_bytes += KeyTracker::size_of_prefix(prefixes.back());
+      if (prefix_bytes > KeyTracker::prefix_bytes_max) {
+        return failure("ERR the tracked prefixes of a node take at most " +
+                       std::to_string(KeyTracker::prefix_bytes_max) + " bytes");
       }
     } else if (option == "noloop") {
       wanted.skips_own = true;
@@ -110,10 +130,7 @@ CommandReply ClientTracking::configure(const Consultation& asked) {
   if (!equal_words(asked.words[2], "ON")) return failure("ERR syntax error");
   if (const std::string_view why = mode_conflict(mode(), wanted); !why.empty())
     return failure("ERR " + std::string{why});
-  const std::size_t added = prefixes.size();
-  if (mode() != nullptr)
-    prefixes.insert(prefixes.end(), mode()->prefixes.begin(), mode()->prefixes.end());
-  if (auto refusal = prefix_overlap(prefixes, added)) return *std::move(refusal);
+  if (auto refusal = prefix_overlap(prefixes, mode())) return *std::move(refusal);
   if (!asked.stored) return failure("ERR CLIENT TRACKING needs " + std::string{shared_state_needs});
   if (!error_in(*asked.stored).empty()) return *asked.stored;
   if (!facts_.capabilities.has(Capability::Tracking))
@@ -121,7 +138,7 @@ CommandReply ClientTracking::configure(const Consultation& asked) {
   if (!host_.follows_events())
     return failure(
         "ERR this node learns of no changes, because it has no replica that it can read");
-  if (wanted.broadcasts && added == 0) wanted.prefixes.emplace();
+  if (wanted.broadcasts && prefixes.empty()) wanted.prefixes.emplace();
   host_.watch_replica();
   if (host_.find_session(client_) != nullptr) {
     host_.tracker.enable(client_, std::move(wanted),

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/kv/tracking/key_tracker.h"
 
+#include <algorithm>
+
 #include "apps/kv/command_words.h"
 
 namespace parley::resp {
@@ -15,12 +17,30 @@ std::size_t tracked_hash(std::string_view key) {
   return std::hash<std::string_view>{}(key);
 }
 
+/// Visits the entries whose name is a prefix of `key`, the longest first. Each lookup shortens the
+/// key, so the number of other names matters only logarithmically.
+template <class Names, class Visit>
+void for_each_prefix_of(std::string_view key, const Names& names, const Visit& visit) {
+  for (auto found = names.upper_bound(key); found != names.begin();
+       found = names.upper_bound(key)) {
+    const auto& [name, value] = *std::prev(found);
+    const auto common =
+        static_cast<std::size_t>(std::ranges::mismatch(name, key).in1 - name.begin());
+    if (common == name.size()) visit(name, value);
+    if (name.empty()) return;
+    key = key.substr(0, std::min(common, name.size() - 1));
+  }
+}
+
 }  // namespace
 
 void KeyTracker::enable(Client client, TrackingMode mode, std::uint64_t revision) {
   Tracked& tracked = clients_.try_emplace(client, Tracked{.revision = revision}).first->second;
-  for (const std::string& prefix : mode.prefixes) prefixes_[prefix].insert(client);
-  mode.prefixes.merge(tracked.mode.prefixes);
+  for (const std::string& prefix : mode.prefixes) {
+    if (prefixes_[prefix].insert(client).second) prefix_bytes_ += size_of_prefix(prefix);
+  }
+  tracked.mode.prefixes.merge(mode.prefixes);
+  mode.prefixes = std::move(tracked.mode.prefixes);
   tracked.mode = std::move(mode);
 }
 
@@ -30,6 +50,7 @@ void KeyTracker::disable(Client client) {
   for (const std::string& prefix : mode->prefixes) {
     std::set<Client>& listeners = prefixes_.at(prefix);
     listeners.erase(client);
+    prefix_bytes_ -= size_of_prefix(prefix);
     if (listeners.empty()) prefixes_.erase(prefix);
   }
   forget_all(client);
@@ -100,13 +121,12 @@ void KeyTracker::on_changed(std::string_view key, std::string_view origin, std::
     return revision > tracked.revision &&
            (!tracked.mode.skips_own || origin != tracked.mode.own_origin);
   };
-  for (const auto& [prefix, listeners] : prefixes_) {
-    if (!key.starts_with(prefix)) continue;
+  for_each_prefix_of(key, prefixes_, [&](const std::string& prefix, const auto& listeners) {
     for (const Client client : listeners) {
       Invalidations* const owed = concerns(client) ? owe(client, key) : nullptr;
       if (owed != nullptr) owed->by_prefix[prefix].emplace(key);
     }
-  }
+  });
   const auto entry = readers_.find(key);
   if (entry == readers_.end()) return;
   for (const Client client : std::vector<Client>(entry->second.begin(), entry->second.end())) {

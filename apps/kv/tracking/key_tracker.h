@@ -37,6 +37,8 @@ class KeyTracker {
 
   /// Beyond this size or `keys_max`, keys are invalidated although they have not changed.
   static constexpr std::size_t bytes_max = std::size_t{64} << 20;
+  /// For the prefixes of all clients. CLIENT TRACKING refuses further ones.
+  static constexpr std::size_t prefix_bytes_max = std::size_t{64} << 20;
   /// A client that is owed more is told to forget everything.
   static constexpr std::size_t owed_bytes_max = std::size_t{1} << 20;
 
@@ -81,6 +83,9 @@ class KeyTracker {
   std::size_t keys_count() const { return readers_.size(); }
   std::size_t items_count() const;
   std::size_t prefixes_count() const { return prefixes_.size(); }
+  std::size_t prefix_bytes() const { return prefix_bytes_; }
+  /// The client's mode and the index each hold a copy.
+  static std::size_t size_of_prefix(std::string_view prefix) { return 256 + 2 * prefix.size(); }
 
  private:
   using Index = std::map<std::string, std::set<Client>, std::less<>>;
@@ -103,6 +108,7 @@ class KeyTracker {
   Index prefixes_;
   std::set<Client> owed_;
   std::size_t bytes_ = 0;
+  std::size_t prefix_bytes_ = 0;
   std::string evicted_;  ///< Eviction goes round the keys from here.
 };
 

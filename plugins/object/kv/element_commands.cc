@@ -13,6 +13,23 @@
 
 namespace parley::kv {
 
+namespace {
+
+/// Half of the lowest limit of a reply, so that no COUNT makes a page fail.
+constexpr std::size_t collection_page_size_max = reply_size_max / 2;
+/// Redis's default for hash-max-listpack-value and zset-max-listpack-value.
+constexpr std::size_t short_element_size_max = 64;
+
+bool is_short_element(const Entry* element) {
+  return std::max(element->key().size(), element->value().size()) <= short_element_size_max;
+}
+
+}  // namespace
+
+std::size_t combined_elements_limit(const State& state) {
+  return state.cluster_version < version_with_byte_limits ? combined_elements_max : SIZE_MAX;
+}
+
 CommandReply too_many_elements() {
   return error("command would visit more than " + std::to_string(combined_elements_max) +
                " elements, use fewer or smaller keys");
@@ -102,7 +119,9 @@ CommandReply scan_elements(Call& call, const Scanned& scanned) {
   const std::variant<Scan, CommandReply> parsed = parse_scan(
       call.words.subspan(2), false, call.state.has_newer_options() ? scanned.keys_only_option : "");
   if (const auto* const refusal = std::get_if<CommandReply>(&parsed)) return *refusal;
-  const Scan& scan = std::get<Scan>(parsed);
+  Scan scan = std::get<Scan>(parsed);
+  const bool is_bounded = call.state.cluster_version >= version_with_byte_limits;
+  if (is_bounded) scan.page_size_max = collection_page_size_max;
   const auto add = [&](const Entry& element, CommandReply::Array& found) {
     if (element.deadline_ms() <= call.keys.expired_to_ms()) return true;
     if (!call.take_room(2 * reply_item_charge + element.bytes(), scanned.second ? 4 : 2))
@@ -111,7 +130,9 @@ CommandReply scan_elements(Call& call, const Scanned& scanned) {
     if (scanned.second && !scan.keys_only) found.push_back({scanned.second(element)});
     return true;
   };
-  if (scanned.all.empty()) return scan_tree(call, scan, *scanned.by_hash, add);
+  if (scanned.all.empty() || (is_bounded && !std::ranges::all_of(scanned.all, is_short_element)))
+    return scan_tree(call, scan, *scanned.by_hash, add);
+  // The cursor is ignored, so a scan of a collection that has become small misses nothing.
   MeteredGlob pattern{call, scan.pattern};
   for (const Entry* const element : scanned.all) {
     if (pattern.matches(element->key()) && !add(*element, items)) return call.no_room();

@@ -18,9 +18,10 @@ namespace parley::kv {
 /// The error of a command, if it has one.
 using Refusal = std::optional<CommandReply>;
 
-/// A replica serves no other command meanwhile, so a command that combines or sorts collections is
-/// refused if it would visit more elements than this.
+/// Before version_with_byte_limits, a command that combines or sorts collections is refused if it
+/// would visit more elements than this.
 inline constexpr std::size_t combined_elements_max = std::size_t{1} << 24;
+std::size_t combined_elements_limit(const State& state);
 CommandReply too_many_elements();
 
 /// Nullopt unless the word is an integer of at least `least`.
@@ -76,7 +77,7 @@ struct RandomChoice {
 struct Scanned {
   const Tree* by_hash = nullptr;  ///< Null if the key is absent.
   bool wrong_type = false;
-  /// Of a small collection: all elements, which one call returns in this order.
+  /// Of a small collection: all elements, which one call returns in this order if they are short.
   Elements all{};
   /// The string that follows each key in the reply, if there is one.
   std::function<std::string(const Entry&)> second{};

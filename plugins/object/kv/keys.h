@@ -198,7 +198,12 @@ class Keys {
   const Tree& tree() const { return state_.database(database_); }
   /// Whether a command may go through the keys: those before it did not do so for long.
   bool may_search() const {
-    return moment_.looked_at < looked_at_max && moment_.looks_again < looks_again_max;
+    // The later commands of a batch lose nothing by waiting, because the port sends them again.
+    const bool has_budget =
+        state_.cluster_version >= version_with_byte_limits && moment_.batch_position == 0;
+    const std::uint64_t keys_max =
+        has_budget ? moment_.meter.steps_max() / cost::lookup : looked_at_max;
+    return moment_.looked_at < keys_max && moment_.looks_again < looks_again_max;
   }
   bool is_live(const Entry& entry) const {
     ++moment_.looked_at;

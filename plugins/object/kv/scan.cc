@@ -50,7 +50,13 @@ CommandReply scan_tree(Call& call, const Scan& scan, const Tree& tree, const Add
   CommandReply::Array found;
   Tree::Cursor at = tree.lower_bound(scan.from);
   std::uint64_t last_hash = 0;
-  for (std::size_t seen = 0; at && (seen < scan.count || at.order() == last_hash); at.next()) {
+  const std::size_t room = call.meter.reply_room();
+  const auto is_full = [&] {
+    return scan.page_size_max > 0 && !found.empty() &&
+           room - call.meter.reply_room() + at->bytes() > scan.page_size_max;
+  };
+  for (std::size_t seen = 0; at; at.next()) {
+    if ((seen >= scan.count || is_full()) && at.order() != last_hash) break;
     if (!call.meter.spend(1)) return {};
     ++seen;
     last_hash = at.order();

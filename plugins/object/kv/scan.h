@@ -35,6 +35,8 @@ struct Scan {
   std::optional<std::string_view> type{};
   std::size_t count = 10;
   bool keys_only = false;
+  /// A page that has an item ends before the one that would take it past this size. 0: no limit.
+  std::size_t page_size_max = 0;
 };
 
 std::optional<std::uint64_t> parse_cursor(std::string_view word);

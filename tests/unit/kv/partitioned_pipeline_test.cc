@@ -102,9 +102,9 @@ TEST_F(PartitionedPipelineTest, TheNodeKeepsTheScriptsForEvalsha) {
     EXPECT_THAT(send(commands), ::testing::MatchesRegex(replies)) << commands;
 }
 
-TEST(ScriptCacheTest, EitherLimitEvictsTheLeastRecentlyUsedScript) {
+TEST(ScriptCacheTest, AFullCacheEvictsTheLeastRecentlyUsedScript) {
   const kv::KeyValues empty = empty_store();
-  for (const std::size_t size : {std::size_t{16}, ScriptCache::text_size_max}) {
+  for (const std::size_t size : {std::size_t{8'000}, ScriptCache::text_size_max}) {
     ScriptCache cache;
     const auto load = [&](std::size_t number) {
       std::string text = "return " + std::to_string(number);
@@ -113,7 +113,7 @@ TEST(ScriptCacheTest, EitherLimitEvictsTheLeastRecentlyUsedScript) {
     };
     const Words exists{"SCRIPT", "EXISTS", load(0), load(1), load(2)};
     load(0);
-    const std::size_t room = std::min(ScriptCache::scripts_max, ScriptCache::bytes_max / size);
+    const std::size_t room = ScriptCache::bytes_max / (ScriptCache::script_overhead + size);
     for (std::size_t number = 3; number <= room; ++number) load(number);
     const CommandReply::Array found{number_reply(1), number_reply(0), number_reply(1)};
     EXPECT_TRUE(cache.answer(empty, exists) == CommandReply{found}) << size;

@@ -118,6 +118,41 @@ TEST_F(TransactionTest, IsBounded) {
   EXPECT_EQ(small.say("EXEC\r\n").substr(0, 10), "-EXECABORT");
 }
 
+TEST_F(TransactionTest, EachOfThousandsOfWatchedKeysCounts) {
+  Words watch{"WATCH"};
+  for (int i = 0; i < 5'000; ++i) watch.push_back("k" + std::to_string(i));
+  for (const std::string changed : {"k0", "k1024", "k4999", "other"}) {
+    ASSERT_EQ(client.say(request(watch)), "+OK\r\n");
+    other.say("SET " + changed + " 1\r\n");
+    EXPECT_EQ(client.say("MULTI\r\nSET done 1\r\nEXEC\r\n"),
+              changed == "other" ? "+OK\r\n+QUEUED\r\n*1\r\n+OK\r\n" : "+OK\r\n+QUEUED\r\n*-1\r\n");
+  }
+}
+
+TEST_F(TransactionTest, WatchedKeysAreBoundedInBytes) {
+  Client small{object, {}, {.bulk_max = 1'000, .request_max = 2'000}};
+  const auto watch = [&](char letter) {
+    return small.say(request({"WATCH", std::string(800, letter)}));
+  };
+  for (const char letter : {'a', 'b', 'a'}) EXPECT_EQ(watch(letter), "+OK\r\n");
+  const std::string refusal = watch('c');
+  EXPECT_TRUE(refusal.starts_with("-ERR too many keys are watched")) << refusal;
+  EXPECT_NE(refusal.find("2000 bytes"), std::string::npos) << refusal;
+  EXPECT_TRUE(small.say("MULTI\r\nEXEC\r\n").starts_with("+OK\r\n-EXECABORT"));
+  for (const char letter : {'c', 'd'}) EXPECT_EQ(watch(letter), "+OK\r\n");
+}
+
+TEST_F(TransactionTest, WatchedKeysAndCommandsShareTheWordsOfOneMethod) {
+  Transaction transaction{SIZE_MAX};
+  ASSERT_TRUE(transaction.queue(Words(Transaction::words_max - 5), false, {}, 0));
+  EXPECT_TRUE(transaction.watch("a", "1", 0));
+  EXPECT_TRUE(transaction.watch("a", "1", 1));
+  EXPECT_FALSE(transaction.watch("b", "1", 0));
+  transaction.unwatch();
+  EXPECT_FALSE(transaction.queue({"GET", "k"}, false, {}, 1));
+  EXPECT_TRUE(transaction.queue({"SET", "k", "v"}, false, {}, 0));
+}
+
 // The object's own three calls.
 
 class BranchTest : public TransactionTest {

@@ -197,5 +197,38 @@ TEST_F(TrackingTest, AFullTableAndALapsedLeaseInvalidate) {
   EXPECT_EQ(heard(1), ">2 $10 invalidate _");
 }
 
+TEST_F(UsersTest, ThousandsOfPrefixesAreAcceptedUnlessTheyOverlap) {
+  const std::string tracking = "CLIENT TRACKING ON BCAST";
+  for (int batch = 0; batch < 10; ++batch) {
+    std::string command = tracking;
+    for (int i = 0; i < 500; ++i) command += " PREFIX p" + std::to_string(batch * 500 + i) + ':';
+    ASSERT_EQ(say(0, command), "+OK");
+  }
+  for (const auto& [added, expected] : std::map<std::string, std::string>{
+           {" PREFIX p77:x", "'p77:x' overlaps with an existing prefix 'p77:'"},
+           {" PREFIX p4999", "'p4999' overlaps with an existing prefix 'p4999:'"},
+           {" PREFIX ab PREFIX z PREFIX a", "'ab' overlaps with another provided prefix 'a'"},
+           {" PREFIX " + std::string(1'025, 'x'), "a prefix has at most 1024 bytes"},
+           {" PREFIX p5000:", "+OK"}}) {
+    EXPECT_THAT(say(0, tracking + added), HasSubstr(expected));
+  }
+}
+
+TEST(KeyTrackerTest, AChangeReachesExactlyTheClientsWithAPrefixOfItsKey) {
+  const std::vector<std::string> names{"", "a", "aa", "aab", "ab", "aba", "abb", "b", "ba", "c"};
+  KeyTracker tracker;
+  for (std::size_t i = 0; i < names.size(); ++i)
+    tracker.enable(i, {.broadcasts = true, .prefixes = {names[i]}}, 0);
+  for (const std::string& start : names) {
+    for (const std::string& key : {start, start + 'a', start + "bc", start + 'z'}) {
+      tracker.on_changed(key, "", 1);
+      for (std::size_t i = 0; i < names.size(); ++i)
+        EXPECT_EQ(tracker.take(i).by_prefix.contains(names[i]), key.starts_with(names[i])) << key;
+    }
+  }
+  for (std::size_t i = 0; i < names.size(); ++i) tracker.disable(i);
+  EXPECT_EQ(tracker.prefix_bytes(), 0U);
+}
+
 }  // namespace
 }  // namespace parley::resp::users_and_tracking_test

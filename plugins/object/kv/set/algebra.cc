@@ -56,8 +56,9 @@ void probe_operands(const Operands& operands, bool in_all, const VisitMember& vi
 
 }  // namespace
 
-bool combine(Meter& meter, Operation operation, const std::vector<Operand>& operands,
+bool combine(const Call& call, Operation operation, const std::vector<Operand>& operands,
              const VisitMember& visit) {
+  Meter& meter = call.meter;
   Operands ordered;
   std::size_t merge_steps = 0;
   std::uint64_t merge_bytes = 0;
@@ -71,7 +72,7 @@ bool combine(Meter& meter, Operation operation, const std::vector<Operand>& oper
   }
   const std::size_t probe_steps = ordered[0]->members.size() * ordered.size();
   const bool probes = operation != Operation::Union && probe_steps <= merge_steps;
-  if ((probes ? probe_steps : merge_steps) > combined_elements_max) return false;
+  if ((probes ? probe_steps : merge_steps) > combined_elements_limit(call.state)) return false;
   const auto heap_depth = static_cast<std::uint64_t>(std::bit_width(ordered.size()));
   const std::uint64_t steps = probes
                                   ? cost::lookup * probe_steps +

@@ -9,6 +9,7 @@
 #include <span>
 #include <vector>
 
+#include "plugins/object/kv/commands.h"
 #include "plugins/object/kv/meter.h"
 #include "plugins/object/kv/tree.h"
 
@@ -37,8 +38,8 @@ struct Occurrence {
 using VisitMember = std::function<bool(std::span<const Occurrence>)>;
 
 /// Visits each member of the result. False, and nothing is visited, if that would take more than
-/// combined_elements_max steps or exceed the budget. Precondition: there is an operand.
-[[nodiscard]] bool combine(Meter& meter, Operation operation, const std::vector<Operand>& operands,
-                           const VisitMember& visit);
+/// combined_elements_limit steps or exceed the budget. Precondition: there is an operand.
+[[nodiscard]] bool combine(const Call& call, Operation operation,
+                           const std::vector<Operand>& operands, const VisitMember& visit);
 
 }  // namespace parley::kv::sets

@@ -39,7 +39,7 @@ Refusal combine_keys(const Call& call, Operation operation, Words keys, Elements
     operands.push_back({set.value == nullptr ? Tree{} : set.value->tree()});
   }
   const bool done =
-      combine(call.meter, operation, operands, [&](std::span<const Occurrence> occurrences) {
+      combine(call, operation, operands, [&](std::span<const Occurrence> occurrences) {
         if (!call.meter.hold(cost::growing(cost::pointer))) return false;
         members.push_back(occurrences.front().entry);
         return members.size() != limit;

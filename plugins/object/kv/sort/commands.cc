@@ -190,7 +190,7 @@ bool sort_integers(Records& /*elements*/) {
 template <class Items, class Page>
 Refusal select_page(Call& call, const Items& items, bool is_set, const SortOptions& options,
                     Page& page) {
-  if (options.steps(items.size()) > combined_elements_max) return too_many_elements();
+  if (options.steps(items.size()) > combined_elements_limit(call.state)) return too_many_elements();
   const IndexRange range = options.page_of(items.size());
   if (!options.sorts && !is_set) {
     const bool reversed = options.descending;

@@ -143,7 +143,7 @@ CommandReply run_combination(Call& call, Operation operation, Outcome outcome) {
     bytes += members.back().second.size();
     return members.size() != combination.limit;
   };
-  if (!sets::combine(call.meter, operation, combination.operands, add)) return too_many_elements();
+  if (!sets::combine(call, operation, combination.operands, add)) return too_many_elements();
   if (outcome == Outcome::Count) return number_reply(members.size());
   if (outcome == Outcome::Reply) {
     return scored_reply(call, std::move(members), bytes, combination.with_scores);

@@ -220,6 +220,75 @@ TEST_F(CollectionsTest, AScanReturnsEveryElementThatStaysWhileOthersChange) {
   }
 }
 
+TEST_F(CollectionsTest, APageIsBoundedByItsCountAndInBytes) {
+  const struct {
+    std::uint32_t version;
+    std::string scan;
+    std::size_t elements;
+    std::size_t size;  ///< Of each value of a hash, or else of each member.
+    std::string count;
+    std::size_t largest_page;
+  } cases[] = {
+      {6, "hscan", 100, 65, "10", 100},   {6, "zscan", 100, 65, "10", 100},
+      {7, "hscan", 512, 64, "10", 512},   {7, "zscan", 128, 64, "10", 128},
+      {7, "hscan", 100, 65, "10", 10},    {7, "zscan", 100, 65, "10", 10},
+      {7, "hscan", 10, 1 << 20, "99", 3}, {7, "zscan", 10, 1 << 20, "99", 3},
+      {7, "sscan", 10, 1 << 20, "99", 3}, {7, "hscan", 2, 5 << 20, "99", 1},
+  };
+  for (const auto& [version, scan, elements, size, count, largest_page] : cases) {
+    SCOPED_TRACE(scan + " of " + std::to_string(size) + " in version " + std::to_string(version));
+    object.set_cluster_version(version);
+    call({"del", "c"});
+    for (std::size_t i = 0; i < elements; ++i) {
+      std::string text = std::to_string(i);
+      text.resize(size, 'x');
+      call(scan == "hscan"   ? Strings{"hset", "c", std::to_string(i), text}
+           : scan == "zscan" ? Strings{"zadd", "c", "1", text}
+                             : Strings{"sadd", "c", text});
+    }
+    const std::size_t step = scan == "sscan" ? 1 : 2;
+    std::set<std::string> seen;
+    std::size_t largest = 0;
+    std::string cursor = "0";
+    do {
+      const auto reply =
+          std::get<CommandReply::Array>(call({scan, "c", cursor, "count", count}).value);
+      cursor = brief(reply[0]);
+      const Strings page = items_of(reply[1]);
+      largest = std::max(largest, page.size() / step);
+      for (std::size_t i = 0; i < page.size(); i += step) EXPECT_TRUE(seen.insert(page[i]).second);
+    } while (cursor != "0");
+    EXPECT_EQ(seen.size(), elements);
+    EXPECT_EQ(largest, largest_page);
+  }
+}
+
+// Goal: the hash is packed, small or paged as its one long value comes and goes.
+TEST_F(CollectionsTest, AScanMissesNothingWhenAHashChangesItsFormBetweenPages) {
+  object.set_cluster_version(version_with_byte_limits);
+  for (const std::size_t size : {std::size_t{20}, std::size_t{100}}) {
+    for (std::size_t long_pages = 1; long_pages < 6; ++long_pages) {
+      call({"flushall"});
+      fill(size);
+      std::set<std::string> seen;
+      std::string cursor = "0";
+      std::size_t pages = 0;
+      do {
+        const std::size_t length = pages >= long_pages ? 1 : pages % 2 == 0 ? 65 : 3'000;
+        call({"hset", "h", "e0", std::string(length, 'x')});
+        const auto reply =
+            std::get<CommandReply::Array>(call({"hscan", "h", cursor, "count", "3"}).value);
+        cursor = brief(reply[0]);
+        const Strings page = items_of(reply[1]);
+        for (std::size_t i = 0; i < page.size(); i += 2) seen.insert(page[i]);
+        ++pages;
+      } while (cursor != "0");
+      EXPECT_EQ(pages, long_pages + 1);
+      EXPECT_EQ(seen.size(), size);
+    }
+  }
+}
+
 TEST_F(CollectionsTest, RandomChoicesAreDistinctOrEvenlySpread) {
   fill(10);
   for (const std::string command : {"hrandfield h", "srandmember s", "zrandmember z"}) {
@@ -309,6 +378,8 @@ TEST_F(CollectionsTest, AResultThatIsTooLargeIsRefusedBeforeItIsBuilt) {
   Strings zunionstore{"zunionstore", "new", "5000"};
   zunionstore.resize(5003, "z");
   expect_refused(zunionstore, "ERR command would visit more than 16777216 elements");
+  object.set_cluster_version(version_with_byte_limits);
+  expect_refused(zunionstore, "ERR command exceeds its budget");
 }
 
 TEST_F(CollectionsTest, APopWhoseReplyHasNoRoomRemovesNothing) {

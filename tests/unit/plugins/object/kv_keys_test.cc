@@ -209,6 +209,11 @@ TEST_F(KvKeysTest, OneMethodDoesNotGoThroughTheKeysAgainAndAgain) {
   for (const std::size_t i : {0u, 1u, 2u}) EXPECT_EQ(replies[searches + i], search_too_long());
   EXPECT_EQ(replies.back(), CommandReply{std::string{"v"}});
   EXPECT_EQ(run({"parley.batch"}).size(), searches);
+
+  // The budget of work replaces the count, except in a pipeline, which loses nothing by ending.
+  object.set_cluster_version(version_with_byte_limits);
+  EXPECT_EQ(run({"parley.exec", "0"})[searches + 1], CommandReply{std::int64_t{keys_count}});
+  EXPECT_EQ(run({"parley.batch"}).size(), searches);
 }
 
 TEST_F(KvKeysTest, KeysSelects) {
