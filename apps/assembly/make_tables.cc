@@ -9,10 +9,12 @@
 #include "apps/assembly/numbering.h"
 #include "apps/assembly/plugin_uses.h"
 #include "apps/assembly/role_engines.h"
+#include "apps/assembly/runners/event_relay.h"
 #include "apps/assembly/runners/role_runner.h"
 #include "apps/checkers/trace/config_codec.h"
 #include "apps/service/handover/handover_object.h"
 #include "apps/service/handover/part_route.h"
+#include "apps/service/object_status.h"
 #include "apps/service/partitions/session_partitions.h"
 #include "core/api/configuration.h"
 #include "core/base/digest.h"
@@ -32,8 +34,7 @@ namespace parley {
 namespace {
 
 const ReplicaReporter* backend_reporter(const Machine& machine) {
-  const auto* engine = dynamic_cast<const ObjectEngine*>(&machine);
-  return engine == nullptr ? nullptr : dynamic_cast<const ReplicaReporter*>(&engine->backend());
+  return dynamic_cast<const ReplicaReporter*>(backend_in(&machine));
 }
 
 std::unique_ptr<Router> make_router(const Tables& tables, PrincipalId self, RouterOutlet& outlet) {
@@ -346,6 +347,8 @@ class TablesBuilder {
               std::unique_ptr<Machine> machine = create_backend(*backend, spec);
               if (lineage != nullptr) dynamic_cast<RoleRunner&>(*machine).succeed(lineage, spec);
               SessionPartitions::offer_to(*machine, initial);
+              if (own.marked != nullptr && own.clients.empty())
+                machine = with_event_feed(std::move(machine), initial, self);
               return std::make_unique<ObjectEngine>(own, std::move(machine));
             },
         .store = entry.store,

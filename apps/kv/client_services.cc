@@ -37,6 +37,8 @@ ClientServices::ClientServices(ObjectService& service, PortFacts facts)
       router_(
           service, facts_, [this](Duration took) { observe_call(took); },
           [this] { complete_batch(); }),
+      events_(service, facts_,
+              {[this] { return has_listeners(); }, [this] { on_source_switched(); }}),
       instance_use_(service.handovers().use(facts_.instance)),
       handover_timer_(service.driver().make_timer([this] { follow_handover(); })),
       deadline_timer_(service.driver().make_timer([this] {
@@ -55,22 +57,16 @@ std::uint32_t ClientServices::cluster_version() {
   return facts_.has_object() ? service_.cluster_version(facts_.instance) : cluster_version_baseline;
 }
 
-const Object* ClientServices::replica() {
-  const bool is_current = facts_.has_object() && service_.follows_log(facts_.instance);
-  return is_current ? service_.replica(facts_.instance) : nullptr;
-}
-
 bool ClientServices::is_outside_members() {
   return facts_.has_object() && service_.replica(facts_.instance) != nullptr &&
          replica() == nullptr;
 }
 
-const EventSource* ClientServices::event_source() {
-  if (const Object* const object = replica()) return dynamic_cast<const EventSource*>(object);
-  if (!facts_.has_object() || service_.driver().suspension(facts_.instance) != nullptr)
-    return nullptr;
-  // A backend may supply the events on a node without a replica.
-  return dynamic_cast<const EventSource*>(backend_in(service_.driver().machine(facts_.instance)));
+/// Blocked clients are examined differently with and without a replica, so all get another look.
+void ClientServices::on_source_switched() {
+  if (!has_listeners()) return;
+  waiters.signal_all();
+  review_soon();
 }
 
 std::vector<ClientInfo> ClientServices::clients() {
@@ -148,8 +144,8 @@ void ClientServices::watch_replica() {
     read_events();
     if (waiters.has_work() || tracker.has_work() || subscriptions.posted() > awaited_)
       review_soon();
-  } else if (const EventSource* const source = event_source()) {
-    cursor_ = source->events_end();
+  } else {
+    events_.begin_listening();
   }
   if (std::exchange(checks_health_, true)) return;
   unready_since_.reset();
@@ -166,11 +162,11 @@ void ClientServices::follow_handover() {
   const InstanceId next = service_.serving(facts_.instance);
   if (next == facts_.instance) return;
   moving_since_ = moving_since_.value_or(steady_time());
-  const std::optional<EventCursor> start = handovers.next_events(facts_.instance, next);
+  const std::optional<EventCursor> start = events_.start_at(next);
   const bool is_ready =
       has_listeners() ? start.has_value() : handovers.latest_replica(next) == next;
   if (!is_ready && steady_time() - *moving_since_ < facts_.request_timeout) {
-    // A gateway does not get the successor's events yet, so its blocked clients probe their keys.
+    // The feed does not have the successor's events yet, so blocked clients probe their keys.
     if (replica() == nullptr && follows_events()) {
       waiters.signal_all();
       review_waiters();
@@ -179,16 +175,16 @@ void ClientServices::follow_handover() {
   }
   if (has_listeners()) {
     read_events();
-    cursor_ = start.value_or(EventCursor{.sequence = UINT64_MAX});
     waiters.signal_all();
   }
   moving_since_.reset();
   const ObjectEntry& entry = *service_.tables().deployment.object(next);
   instance_use_ = handovers.use(next);
-  facts_.instance = next;
+  const InstanceId predecessor = std::exchange(facts_.instance, next);
   facts_.backend = backend_name_of(entry);
   facts_.is_client = entry.is_byzantine();
   facts_.capabilities = service_.capabilities(entry);
+  events_.continue_after(predecessor, start.value_or(EventCursor{.sequence = UINT64_MAX}));
   // Leases may have run out during a long pause.
   tracking_renewed_at_ = {};
   if (!subscriptions.empty()) census_.report({});
@@ -201,9 +197,9 @@ void ClientServices::on_settled() {
     facts_.served = served_by_node(service_, resp_of(service_.tables().deployment));
     handover_timer_->start_after({});
   }
+  events_.on_settled();
   if (reviews_soon_ || !has_listeners()) return;
-  const EventSource* const source = event_source();
-  if (source != nullptr && source->events_end() != cursor_) review_soon();
+  if (events_.has_unread()) review_soon();
   if (waiters.is_yielding() && replica() != nullptr && changes_of(replica()) != reviewed_changes_)
     review_soon();
 }
@@ -260,12 +256,8 @@ void ClientServices::complete_batch() {
 }
 
 void ClientServices::read_events() {
-  const EventSource* const source = event_source();
-  if (source == nullptr) return;
   std::set<std::uint64_t> dropped;
-  const bool complete =
-      source->read_events(cursor_, [&](const ObjectEvent& event) { on_event(event, dropped); });
-  cursor_ = source->events_end();
+  const bool complete = events_.read([&](const ObjectEvent& event) { on_event(event, dropped); });
   for (const std::uint64_t client : dropped) disconnect(client);
   if (complete) return;
   waiters.signal_all();
@@ -442,10 +434,21 @@ void ClientServices::check_health() {
     waiters.renew_unrecorded();
     review_waiters();
   }
-  if (replica() != nullptr && now - streams_checked_at_ >= streams_check_interval) {
+  if (now - streams_checked_at_ >= streams_check_interval) {
     streams_checked_at_ = now;
-    wake(waiters.take_without_stream(*replica(), wall_clock_ms()));
+    find_expired_streams();
   }
+}
+
+/// The readers of a consumer group must learn that its stream has expired, also in an idle store.
+void ClientServices::find_expired_streams() {
+  if (const Object* const object = replica())
+    return wake(waiters.take_without_stream(*object, wall_clock_ms()));
+  const auto reads_group = [this](std::uint64_t client) {
+    return waiters.command_of(client).form.kind == BlockingForm::Kind::ConsumerGroup;
+  };
+  if (census_.is_active() && std::ranges::any_of(waiters.parked_clients(), reads_group))
+    sweeper_.sweep(nullptr);
 }
 
 void ClientServices::announce_master(const ClusterView& view, Duration now) {

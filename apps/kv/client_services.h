@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The part of a port that acts on connections other than the one that is being served. It reads the
-// events of the committed replica to wake blocked clients and deliver messages, and it releases
+// store's events (node_events.h) to wake blocked clients and deliver messages, and it releases
 // these clients when the node has been unready for too long. It does nothing while no client is
 // blocked, subscribed, tracking or logged in as a user. Pure: the service supplies its time and its
 // timers.
@@ -14,10 +14,10 @@
 #include "apps/kv/call_router.h"
 #include "apps/kv/client_link.h"
 #include "apps/kv/expiry_sweeper.h"
+#include "apps/kv/node_events.h"
 #include "apps/kv/session_host.h"
 #include "apps/kv/subscriber_census.h"
 #include "apps/kv/tracking/replica_barrier.h"
-#include "core/api/event_source.h"
 
 namespace parley::resp {
 
@@ -34,8 +34,8 @@ class ClientServices : public SessionHost {
     return service_.status(object.instance);
   }
   Duration steady_time() override { return service_.driver().now(); }
-  const Object* replica() override;
-  bool follows_events() override { return replica() != nullptr || event_source() != nullptr; }
+  const Object* replica() override { return events_.replica(); }
+  bool follows_events() override { return replica() != nullptr || events_.is_available(); }
   bool is_outside_members() override;
   bool records_waits() override {
     return facts_.has_object() && service_.records_waits(facts_.instance);
@@ -85,7 +85,7 @@ class ClientServices : public SessionHost {
     return !waiters.empty() || !subscriptions.empty() || !tracker.empty() || !named_clients.empty();
   }
   std::shared_ptr<ClientLink> find(std::uint64_t client) const;
-  const EventSource* event_source();
+  void on_source_switched();
   void follow_handover();
   void review_soon();
   void review();
@@ -95,6 +95,7 @@ class ClientServices : public SessionHost {
   /// Adds the clients that must be disconnected because of the event.
   void on_event(const ObjectEvent& event, std::set<std::uint64_t>& dropped);
   void keep_events_coming(Duration now);
+  void find_expired_streams();
   void wake(std::vector<Waiters::Wake> wakes);
   void await_durable();
   void deliver();
@@ -111,7 +112,7 @@ class ClientServices : public SessionHost {
   ReplicaBarrier barrier_{service_, facts_, *this};
   ExpirySweeper sweeper_{service_, facts_};
   Duration tracking_renewed_at_{};
-  EventCursor cursor_;
+  NodeEvents events_;
   std::shared_ptr<const void> instance_use_;
   std::uint64_t routes_generation_ = 0;
   std::optional<Duration> moving_since_;

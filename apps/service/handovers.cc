@@ -2,6 +2,7 @@
 #include "apps/service/handovers.h"
 
 #include "apps/service/encoded_call.h"
+#include "apps/service/feeding_backend.h"
 #include "apps/service/gateway_rules.h"
 #include "apps/service/handover/handover_object.h"
 #include "apps/service/handover/part_route.h"
@@ -327,20 +328,23 @@ bool Handovers::is_drained(InstanceId source) const {
   });
 }
 
-std::optional<EventCursor> Handovers::next_events(InstanceId source, InstanceId successor) const {
+std::optional<EventCursor> Handovers::next_events(InstanceId source, InstanceId successor,
+                                                  bool has_all) const {
   EventCursor missed{.sequence = UINT64_MAX};
   const auto found = runs_.find(successor);
   if (found == runs_.end() || found->second.source != source) return missed;
   const Run& run = found->second;
   if (const GatewayFeed* const feed = gateway_feed_of(service_.driver(), source)) {
     if (!run.source_end || feed->followed_position() < *run.source_end) return std::nullopt;
-  } else if (const HandoverObject* const replica = replica_of(source)) {
+  } else if (!has_all) {
+    const HandoverObject* const replica = replica_of(source);
+    if (replica == nullptr) return missed;
     if (replica->status().stage != HandoverStage::Moved) return std::nullopt;
-  } else {
-    return missed;
   }
   const HandoverObject* const copy = replica_of(successor);
-  if (copy == nullptr) return run.follows_successor ? EventCursor{} : missed;
+  // Trusted replicas supply the events since the opening, whenever a node asks for them.
+  const bool is_fed = feeding_backend_in(service_.driver().machine(successor)) != nullptr;
+  if (copy == nullptr) return run.follows_successor || is_fed ? EventCursor{} : missed;
   return copy->status().was_opened() ? std::optional{copy->opened_at()} : std::nullopt;
 }
 

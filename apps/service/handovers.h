@@ -64,7 +64,9 @@ class Handovers {
   bool is_drained(InstanceId source) const;
   /// Where a reader of the source's events continues at the successor. nullopt: this node has not
   /// seen the source's last event or the opening yet. Reading from it fails if events were missed.
-  std::optional<EventCursor> next_events(InstanceId source, InstanceId successor) const;
+  /// `has_all`: the reader has the source's last event from a FeedingBackend.
+  std::optional<EventCursor> next_events(InstanceId source, InstanceId successor,
+                                         bool has_all) const;
 
  private:
   struct Run {

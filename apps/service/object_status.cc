@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/service/object_status.h"
 
+#include "apps/service/feeding_backend.h"
 #include "core/api/replica_status.h"
 #include "core/kernel/deployment.h"
 #include "core/objects/engine.h"
@@ -20,7 +21,7 @@ ObjectStatus object_status_of(const Deployment& deployment, PrincipalId self,
   const Standing& standing = engine->standing();
   std::optional<PrincipalId> leader = standing.owner;
   // Notes do not show that a leader stepped down, or who leads after a restart.
-  const auto* const reporter = dynamic_cast<const ReplicaReporter*>(&engine->backend());
+  const auto* const reporter = dynamic_cast<const ReplicaReporter*>(backend_in(engine));
   if (reporter != nullptr && (engine->is_byzantine() || membership.members.contains(self))) {
     const ReplicaStatus replica = reporter->replica_status();
     leader = replica.leads ? self : replica.follows;
@@ -37,7 +38,9 @@ ObjectStatus object_status_of(const Deployment& deployment, PrincipalId self,
 
 const Machine* backend_in(const Machine* machine) {
   const auto* const engine = dynamic_cast<const ObjectEngine*>(machine);
-  return engine == nullptr ? nullptr : &engine->backend();
+  if (engine == nullptr) return nullptr;
+  const auto* const wrapper = dynamic_cast<const FeedingBackend*>(&engine->backend());
+  return wrapper == nullptr ? &engine->backend() : &wrapper->wrapped();
 }
 
 }  // namespace parley

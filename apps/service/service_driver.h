@@ -90,6 +90,7 @@ enum class ServiceMutation : std::uint8_t {
   PauseStaysLocal,
   RecoversLongestLog,  ///< `parley recover` ignores ballots. A test of that command finds it.
   AnyReplicaVetoes,
+  FeedSkipsEvents,
 };
 
 /// Production uses the defaults.

@@ -62,6 +62,30 @@ void write_event(Writer& out, const ObjectEvent& event) {
   out.varint(event.revision);
 }
 
+std::optional<Bytes> encode_events(const EventSource& source, const EventCursor& after) {
+  Bytes events;
+  Writer out{events};
+  std::optional<ObjectEvent> previous;
+  const bool is_complete = source.read_events(after, [&](const ObjectEvent& event) {
+    // Whether an object merges a repeated signal may depend on its clones, which differ by replica.
+    const bool repeats = previous && event.kind < ObjectEvent::Kind::Message &&
+                         event.kind == previous->kind && event.database == previous->database &&
+                         event.name == previous->name;
+    if (!repeats) write_event(out, event);
+    previous = event;
+  });
+  return is_complete ? std::optional{std::move(events)} : std::nullopt;
+}
+
+void decode_events(ByteView events, const std::function<void(const ObjectEvent&)>& visit) {
+  for (Reader in{events}; in.ok() && in.remaining() > 0;) {
+    const ObjectEvent event{static_cast<ObjectEvent::Kind>(in.u8()),
+                            static_cast<std::uint32_t>(in.varint()), in.text(), in.text(),
+                            in.varint()};
+    if (in.ok()) visit(event);
+  }
+}
+
 void Journal::append(std::uint64_t position, ByteView events) {
   if (events.size() >= parts_max * part_size) return skip_to(position);
   entries_.push_back({position, SharedBytes{events}});
@@ -105,14 +129,7 @@ bool Journal::read(std::uint64_t after,
                    const std::function<void(const ObjectEvent&)>& visit) const {
   if (after < base_ || after > end()) return false;
   auto entry = std::ranges::upper_bound(entries_, after, {}, &Entry::position);
-  for (; entry != entries_.end(); ++entry) {
-    for (Reader in{entry->events}; in.ok() && in.remaining() > 0;) {
-      const ObjectEvent event{static_cast<ObjectEvent::Kind>(in.u8()),
-                              static_cast<std::uint32_t>(in.varint()), in.text(), in.text(),
-                              in.varint()};
-      if (in.ok()) visit(event);
-    }
-  }
+  for (; entry != entries_.end(); ++entry) decode_events(entry->events, visit);
   return true;
 }
 

@@ -1,10 +1,11 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The messages with which a gateway of a Byzantine backend reads the object's events from the
-// replicas, outside the program, and the journal in which both sides keep them.
+// The messages with which a node without a replica reads the object's events from the replicas,
+// outside the log, and the journal in which both sides keep them. A gateway of a Byzantine backend
+// compares several replicas (event_follower.h), and any other node trusts one (event_relay.h).
 //
 // A position counts applied methods, so it means the same on all correct replicas. The events of
-// one method are sent in parts, and a mark names one part of one position.
+// one position are sent in parts, and a mark names one part of one position.
 #pragma once
 
 #include <deque>
@@ -28,6 +29,9 @@ inline constexpr std::uint64_t parts_max = 4'096;
 constexpr std::uint64_t last_mark_of(std::uint64_t position) {
   return (position * parts_max) + parts_max - 1;
 }
+
+/// In place of the mark `after`: the poll asks only for the position of a trusted replica.
+inline constexpr std::uint64_t position_query = 0;
 
 /// Asks for the parts after a mark. The replica answers once it has some.
 struct Poll {
@@ -58,6 +62,9 @@ std::optional<Batch> decode_batch(ByteView record);
 /// The deployment's object inside the one that a backend holds; null if it has no events.
 const EventSource* source_in(const Object& object);
 void write_event(Writer& out, const ObjectEvent& event);
+/// The events after the cursor; nullopt if the source no longer has all of them.
+std::optional<Bytes> encode_events(const EventSource& source, const EventCursor& after);
+void decode_events(ByteView events, const std::function<void(const ObjectEvent&)>& visit);
 
 /// The encoded events of the latest methods that had any.
 class Journal {

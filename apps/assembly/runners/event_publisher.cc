@@ -8,19 +8,9 @@ namespace parley::feed {
 void Publisher::record(std::uint64_t position, const EventSource& source,
                        const EventCursor& before) {
   if (source.events_end() == before) return;
-  Bytes events;
-  Writer out{events};
-  std::optional<ObjectEvent> previous;
-  const bool is_complete = source.read_events(before, [&](const ObjectEvent& event) {
-    // Whether an object merges a repeated signal may depend on its clones, which differ by replica.
-    const bool repeats = previous && event.kind < ObjectEvent::Kind::Message &&
-                         event.kind == previous->kind && event.database == previous->database &&
-                         event.name == previous->name;
-    if (!repeats) write_event(out, event);
-    previous = event;
-  });
-  if (!is_complete) return journal_.skip_to(position);
-  if (!events.empty()) journal_.append(position, events);
+  const std::optional<Bytes> events = encode_events(source, before);
+  if (!events) return journal_.skip_to(position);
+  if (!events->empty()) journal_.append(position, *events);
 }
 
 void Publisher::answer(std::uint64_t applied, Effects& effects) {

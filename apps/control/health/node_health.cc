@@ -7,6 +7,7 @@
 #include "apps/control/repair/history_monitor.h"
 #include "apps/control/repair/lost_logs.h"
 #include "apps/service/disk/space_gate.h"
+#include "apps/service/feeding_backend.h"
 #include "apps/service/object_service.h"
 #include "apps/service/object_status.h"
 #include "apps/text/quantity.h"
@@ -349,6 +350,12 @@ void NodeHealth::report(std::optional<InstanceId> only, Conditions& out) {
                                  "far behind the leader " +
                                      environment_.name(verdict.leader->node) + ", by " +
                                      quantity(verdict.lag, "entry", "entries")));
+    } else if (const FeedingBackend* const feed =
+                   feeding_backend_in(kernel_.machine(watched.route->id));
+               feed != nullptr && feed->is_behind()) {
+      out.push_back(condition_of(ConditionKind::FarBehind, *watched.route,
+                                 "far behind the leader: this node has no current replica, and "
+                                 "has not received the latest events from a member"));
     }
   }
   for (const InstanceRoute& route : tables_.instances) {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Waits until this node's replica has applied every write that has been acknowledged so far. A
-// linearizable read returns the store's revision, and all waiters of one moment share it. A gateway
-// has no replica, so it sends PARLEY.TRACK and waits for the event of that command. Pure: the
+// linearizable read returns the store's revision, and all waiters of one moment share it. A node
+// without a replica sends PARLEY.TRACK instead, and waits for the event of that command. Pure: the
 // service supplies its time and its timer.
 #pragma once
 

@@ -145,12 +145,30 @@ bool SimulatedPort::is_empty_in_later_state(const BlockingCommand& command) cons
              rehearse(*latest->clone(), command.database, command.words).value);
 }
 
+/// The replica of another node that has applied exactly what this node has from the event feed.
+const Object* SimulatedPort::state_of_feed() const {
+  const auto feed_of = [this](const SimulatedPort& port) {
+    const bool runs = port.driver_.suspension(facts_.instance) == nullptr;
+    return runs ? feeding_backend_in(port.driver_.machine(facts_.instance)) : nullptr;
+  };
+  const FeedingBackend* const own = feed_of(*this);
+  if (ports_ == nullptr || own == nullptr || !own->followed_position()) return nullptr;
+  for (auto& [node, port] : *ports_) {
+    const FeedingBackend* const theirs = feed_of(port);
+    if (port.facts_.instance == facts_.instance && port.replica() != nullptr && theirs != nullptr &&
+        theirs->applied_position() == own->followed_position())
+      return port.replica();
+  }
+  return nullptr;
+}
+
 /// A client cannot tell a lost wake-up from a node that lags, so this compares with the replica.
 void SimulatedPort::check_parked_clients() {
   check_timer_->start_after(parked_check_interval);
   const std::map<std::uint64_t, std::uint64_t> before = std::exchange(servable_, {});
   const std::vector<std::uint64_t> parked = waiters.parked_clients();
-  const Object* const state = known_state_ ? known_state_() : replica();
+  const Object* state = known_state_ ? known_state_() : replica();
+  if (state == nullptr) state = state_of_feed();
   // An element may be set aside for another client, whose attempt is in progress.
   if (state == nullptr || parked.size() < waiters.blocked_count()) return;
   // One element serves one client, and the earliest comes first.

@@ -82,6 +82,7 @@ class SimulatedPort final : public ClientServices {
   friend class SimulatedLink;
 
   void check_parked_clients();
+  const Object* state_of_feed() const;
   bool is_empty_in_later_state(const BlockingCommand& command) const;
 
   ObjectService& objects_;

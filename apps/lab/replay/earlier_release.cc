@@ -9,6 +9,7 @@
 #include "apps/assembly/runners/object_role.h"
 #include "apps/assembly/runners/runner_notes.h"
 #include "apps/service/capabilities.h"
+#include "apps/service/object_status.h"
 #include "core/base/limits.h"
 #include "core/kernel/recovery/history_exchange.h"
 #include "core/objects/engine.h"
@@ -83,9 +84,7 @@ std::shared_ptr<const Tables> tables_with_earlier_guard(const Tables& tables,
 
 void match_recorded_runners(Node& node, const TraceEvent& boot) {
   for (const InstanceRoute& route : node.tables().instances) {
-    const auto* engine = dynamic_cast<const ObjectEngine*>(node.machine(route.id));
-    const auto* runner =
-        engine == nullptr ? nullptr : dynamic_cast<const ObjectRole*>(&engine->backend());
+    const auto* runner = dynamic_cast<const ObjectRole*>(backend_in(node.machine(route.id)));
     const bool had_heartbeats = std::ranges::any_of(boot.notes, [&](const NamedNote& note) {
       return note.instance == route.id && note.name == runner_notes::watch_started.name;
     });

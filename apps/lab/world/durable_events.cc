@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "apps/assembly/runners/role_runner.h"
+#include "apps/service/object_status.h"
 #include "core/objects/engine.h"
 
 namespace parley {
@@ -19,9 +20,7 @@ std::unique_ptr<Machine> serve_recorded_object(std::unique_ptr<Role> role,
 
 const Role* role_in(const Machine* machine) {
   if (const auto* program = dynamic_cast<const RoleMachine*>(machine)) return &program->role();
-  const auto* engine = dynamic_cast<const ObjectEngine*>(machine);
-  if (engine == nullptr) return nullptr;
-  const auto* backend = dynamic_cast<const RoleRunner*>(&engine->backend());
+  const auto* backend = dynamic_cast<const RoleRunner*>(backend_in(machine));
   const RoleMachine* const role = backend == nullptr ? nullptr : backend->role_machine();
   return role == nullptr ? nullptr : &role->role();
 }

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "apps/service/coverage_mark.h"
+#include "apps/service/object_status.h"
 #include "core/api/configuration.h"
 #include "core/api/replica_status.h"
 #include "core/kernel/wires.h"
@@ -182,7 +183,7 @@ void StateComparison::collect_digests() {
 void StateComparison::conclude(ComparisonResult result) {
   result.position = round_.position;
   // A configuration master removes a member that is down or suspended, until that member returns.
-  const auto* reporter = dynamic_cast<const ReplicaReporter*>(&engine().backend());
+  const auto* reporter = dynamic_cast<const ReplicaReporter*>(backend_in(&engine()));
   PrincipalSet wanted = reporter == nullptr ? PrincipalSet{} : reporter->replica_status().wanted;
   if (wanted.empty()) wanted = entry().membership.members;
   if (wire_from(port_configuration, entry().wires) != nullptr &&

@@ -3,6 +3,7 @@
 // `parley objects members` on a running store: a fourth node comes, one dies and goes.
 #include "tests/e2e/objects/shipped_cluster.h"
 #include "tests/support/directories.h"
+#include "tests/torture/lasting_clients.h"
 
 namespace parley::e2e {
 namespace {
@@ -61,6 +62,27 @@ TEST_P(MembersTest, AFourthTakesTheSeatOfOneThatDied) {
     EXPECT_TRUE(cluster.is_ready(node)) << node;
   }
   load.finish_and_judge();
+  cluster.stop_all();
+}
+
+// Goal: a subscriber and a blocked client stay connected and miss nothing, whichever replica
+// supplies the events of their node.
+TEST_P(MembersTest, ClientsOfAStandbyOutlastItsReplicaAndTheLossOfAMember) {
+  ShippedCluster cluster{"kv.toml", edits(), {"r4"}};
+  cluster.start_all();
+  const auto change = [&](const std::string& words) {
+    const Finished changed = run_parley("objects members " + cluster.file() + " kv " + words);
+    EXPECT_EQ(changed.status, 0) << words << ": " << changed.output;
+  };
+  // The standby may have replaced a member that started late.
+  for (const char* words : {"remove r4", "add r1", "add r2", "add r3"}) change(words);
+  torture::LastingClients clients{{cluster.resp("r2"), cluster.resp("r4")}};
+  change("add r4");
+  // During this wait, the node switches from the feed to its own replica.
+  EXPECT_EQ(throw_bytes(cluster.resp("r4"), "BLPOP none 0.6\r\nQUIT\r\n"), "*-1\r\n+OK\r\n");
+  change("remove r4");
+  cluster.kill_hard("r1");
+  EXPECT_EQ(clients.finish(GetParam()), Names{});
   cluster.stop_all();
 }
 

@@ -173,6 +173,19 @@ TEST(RedisWorkloadTest, AGatewayThatLosesAWakeUpIsFound) {
   EXPECT_EQ(first_violation(run_seeds("byzantine/pbft.toml", plan, 1)), "");
 }
 
+// Goal: the members change, so that clients are also at nodes that gain or lose their replica.
+TEST(RedisWorkloadTest, NodesWithoutAReplicaPassAndAFeedThatSkipsEventsIsFound) {
+  const CampaignReport mutant =
+      run_seeds("kv_redis_standby.toml", redis_plan(), 300, ServiceMutation::FeedSkipsEvents);
+  const std::string found = first_violation(mutant);
+  EXPECT_TRUE(found.starts_with("redis_message_order") || found.starts_with("redis_wake_up") ||
+              found.starts_with("redis_invalidation"))
+      << found;
+  std::cout << found << '\n';
+  const std::uint64_t seeds = std::max<std::uint64_t>(mutant.runs, campaign_seeds(30));
+  EXPECT_EQ(first_violation(run_seeds("kv_redis_standby.toml", redis_plan(), seeds)), "");
+}
+
 TEST(RedisWorkloadTest, APlanThatCannotRunIsRefused) {
   Plan plan = redis_plan();
   EXPECT_FALSE(SimulatedDeployment{"register.toml"}.simulator->check(plan).ok());
