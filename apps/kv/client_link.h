@@ -25,6 +25,9 @@ class ClientLink : public CallBatcher::Caller {
   virtual bool has_unread_requests() const = 0;
   /// Since the last bytes were read.
   virtual Duration idle_time() const = 0;
+  /// Since the last bytes arrived or were sent, even if the node was not running then. It is
+  /// Duration::max() if the connection has been reset.
+  virtual Duration silent_time() const { return idle_time(); }
   /// Closes the connection at once.
   virtual void disconnect() = 0;
   virtual ClientInfo info() const = 0;

@@ -96,6 +96,11 @@ Duration ClientServices::idle_time(std::uint64_t client) {
   return connection == nullptr ? Duration::max() : connection->idle_time();
 }
 
+Duration ClientServices::silent_time(std::uint64_t client) {
+  const std::shared_ptr<ClientLink> connection = find(client);
+  return connection == nullptr ? Duration::max() : connection->silent_time();
+}
+
 void ClientServices::disconnect(std::uint64_t client) {
   if (const std::shared_ptr<ClientLink> connection = find(client)) connection->disconnect();
 }

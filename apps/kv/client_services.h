@@ -14,6 +14,7 @@
 #include "apps/kv/call_router.h"
 #include "apps/kv/client_link.h"
 #include "apps/kv/expiry_sweeper.h"
+#include "apps/kv/job_returns.h"
 #include "apps/kv/node_events.h"
 #include "apps/kv/session_host.h"
 #include "apps/kv/subscriber_census.h"
@@ -25,6 +26,7 @@ class ClientServices : public SessionHost {
  public:
   const PortFacts& facts() const { return facts_; }
   CallRouter& router() { return router_; }
+  const JobReturns& returns() const { return returns_; }
   /// To be called whenever the node has taken steps. It does not call the node.
   void on_settled();
 
@@ -40,10 +42,12 @@ class ClientServices : public SessionHost {
   bool records_waits() override {
     return facts_.has_object() && service_.records_waits(facts_.instance);
   }
+  JobReturns* job_returns() override { return returns_.is_available() ? &returns_ : nullptr; }
   void submit_unanswered(const Ask& ask) override { router_.submit_unanswered(ask); }
   bool peer_has_closed(std::uint64_t client) override;
   bool has_unread_requests(std::uint64_t client) override;
   Duration idle_time(std::uint64_t client) override;
+  Duration silent_time(std::uint64_t client) override;
   void watch_replica() override;
   void review_waiters() override;
   std::vector<ClientInfo> clients() override;
@@ -111,6 +115,7 @@ class ClientServices : public SessionHost {
   SubscriberCensus census_{service_, facts_, subscriptions};
   ReplicaBarrier barrier_{service_, facts_, *this};
   ExpirySweeper sweeper_{service_, facts_};
+  JobReturns returns_{service_, facts_, pause};
   Duration tracking_renewed_at_{};
   NodeEvents events_;
   std::shared_ptr<const void> instance_use_;

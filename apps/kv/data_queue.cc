@@ -6,6 +6,7 @@
 
 #include "apps/kv/client_workarounds.h"
 #include "apps/kv/own_commands.h"
+#include "apps/kv/pop_ticket.h"
 #include "apps/service/disk/space_gate.h"
 #include "apps/service/reply_size.h"
 
@@ -115,11 +116,12 @@ void DataQueue::push(WordViews words, const CommandInfo* info, std::uint32_t dat
                       .added_count = static_cast<std::uint8_t>(count - words.size()),
                       .alone = stands_alone(words.front()),
                       .silent = silent,
-                      .is_tracked = is_tracked});
+                      .is_tracked = is_tracked,
+                      .pops = info != nullptr && info->pops && !silent});
 }
 
 void DataQueue::push_transaction(ByteView method, std::string_view name, ReplyEstimate replies,
-                                 bool silent) {
+                                 bool silent, bool pops) {
   Reader in{method};
   in.varint();  // The stamp.
   const auto count = static_cast<std::uint32_t>(in.varint());
@@ -136,7 +138,12 @@ void DataQueue::push_transaction(ByteView method, std::string_view name, ReplyEs
                       .alone = false,
                       .silent = silent,
                       .is_tracked = false,
-                      .is_transaction = true});
+                      .is_transaction = true,
+                      .pops = pops});
+}
+
+bool DataQueue::has_pops() const {
+  return std::ranges::any_of(entries_, &Entry::pops);
 }
 
 void DataQueue::push_own_reply(const CommandReply& reply, Protocol protocol) {
@@ -158,11 +165,10 @@ CommandStatistics::Totals* DataQueue::totals_of(const Entry& entry, SessionHost&
   return &host.statistics.of(true, static_cast<std::size_t>(exec - own_commands().begin()));
 }
 
-std::size_t DataQueue::join_count() const {
+std::size_t DataQueue::join_count(std::size_t bytes_max) const {
   if (!joins_ || entries_.front().alone) return 1;
   std::size_t count = 1;
-  while (count < entries_.size() && !entries_[count].alone &&
-         entries_[count].end <= joined_bytes_max) {
+  while (count < entries_.size() && !entries_[count].alone && entries_[count].end <= bytes_max) {
     ++count;
   }
   return count;
@@ -179,6 +185,26 @@ Bytes DataQueue::method_start(ByteView& rest) const {
   return encode_method_start(unstamped, words_count, asked_ > 1);
 }
 
+/// The whole method of the commands asked for, with the prefix before each pop.
+Bytes DataQueue::method_with_prefixes(ByteView pop_prefix) const {
+  const auto count_of = [](const Entry& entry) {
+    return entry.words_count + (entry.pops ? JobReturns::prefix_words_count : 0);
+  };
+  std::size_t words_count = asked_ == 1 ? 0 : asked_;
+  for (std::size_t i = 0; i < asked_; ++i) words_count += count_of(entries_[i]);
+  Bytes method = encode_method_start(unstamped, words_count, asked_ > 1);
+  method.reserve(method.size() + entries_[asked_ - 1].end + asked_ * JobReturns::prefix_size_max);
+  Writer out{method};
+  for (std::size_t i = 0; i < asked_; ++i) {
+    Reader command{encoding_of(i)};
+    command.text();  // Its number of words.
+    if (asked_ > 1) out.text(std::to_string(count_of(entries_[i])));
+    if (entries_[i].pops) out.raw(pop_prefix);
+    out.raw(command.rest());
+  }
+  return method;
+}
+
 /// The object parses the method only if the table of commands leaves a doubt.
 bool DataQueue::only_reads(ByteView start, ByteView rest) const {
   bool all_read = true;
@@ -193,21 +219,23 @@ bool DataQueue::only_reads(ByteView start, ByteView rest) const {
   return facts_.object.reads_only(method);
 }
 
-Ask DataQueue::take() {
-  asked_ = join_count();
+Ask DataQueue::take(ByteView pop_prefix) {
+  asked_ = join_count(joined_bytes_max -
+                      (pop_prefix.empty() ? 0 : entries_max * JobReturns::prefix_size_max));
   ByteView rest;
-  const Bytes start = method_start(rest);
+  const Bytes start = pop_prefix.empty() ? method_start(rest) : method_with_prefixes(pop_prefix);
+  const std::size_t size = pop_prefix.empty() ? rest.size() : start.size();
   reads_ = only_reads(start, rest);
   ReplyEstimate replies;
   for (const Entry& entry : std::span{entries_}.first(asked_)) replies.add(entry.replies);
   reply_bytes_ = replies.bytes();
-  const bool batchable = joins_ && !entries_.front().alone && rest.size() <= queue_bytes_max;
-  return {.port = port_call,
-          .value = encode_call_of_parts(reads_, timeout_for(facts_.request_timeout, rest.size()),
-                                        start, rest),
-          .batchable = batchable ? static_cast<std::uint32_t>(asked_) : 0,
-          .reads = reads_,
-          .scalar_replies = replies.is_scalar()};
+  const bool batchable = joins_ && !entries_.front().alone && size <= queue_bytes_max;
+  return {
+      .port = port_call,
+      .value = encode_call_of_parts(reads_, timeout_for(facts_.request_timeout, size), start, rest),
+      .batchable = batchable ? static_cast<std::uint32_t>(asked_) : 0,
+      .reads = reads_,
+      .scalar_replies = replies.is_scalar()};
 }
 
 Words DataQueue::words_asked(std::size_t index) const {
@@ -230,6 +258,7 @@ void DataQueue::answer(std::optional<ByteView> result, SessionHost& host, std::s
   } else {
     answer_parts(result, host, protocol, took);
   }
+  withholds_pops_ = false;
   release_early(out);
 }
 
@@ -289,6 +318,10 @@ void DataQueue::answer_each(Reader replies, std::size_t count, SessionHost& host
   for (std::size_t i = 0; i < count; ++i) {
     const std::size_t before = out.size();
     append_counted(out, replies, host, protocol);
+    if (withholds_pops_ && entries_[i].pops && out[before] != '-') {
+      out.resize(before);
+      append_reply(out, failure(PopTicket::withheld_error), protocol);
+    }
     const CommandInfo* const info = entries_[i].info;
     if (auto* const totals = out[before] == '-' ? totals_of(entries_[i], host) : nullptr)
       ++totals->failed;

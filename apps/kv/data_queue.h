@@ -47,16 +47,22 @@ class DataQueue {
   void push(WordViews words, const CommandInfo* info, std::uint32_t database, bool silent,
             const Words& caller = {}, bool is_tracked = false);
   /// Takes the result of encode_exec, without watched keys. `name` is EXEC as the client wrote it.
-  void push_transaction(ByteView method, std::string_view name, ReplyEstimate replies, bool silent);
+  /// `pops`: it is to be treated as one pop.
+  void push_transaction(ByteView method, std::string_view name, ReplyEstimate replies, bool silent,
+                        bool pops);
   /// Keeps a reply until the last entry has been answered. Precondition: the queue is not empty.
   void push_own_reply(const CommandReply& reply, Protocol protocol);
   bool is_tracked(std::size_t index) const { return entries_[index].is_tracked; }
+  /// Whether the client waits for the reply of a pop.
+  bool has_pops() const;
 
   /// Effect: the first commands of the queue are asked for. Precondition: not
-  /// empty, and nothing is being asked for.
-  Ask take();
+  /// empty, and nothing is being asked for. `pop_prefix` is from PopTicket::begin.
+  Ask take(ByteView pop_prefix = {});
   /// Likewise, with one call for each partition.
   Ask take_by_partition();
+  /// Makes the next `answer` write errors in place of the replies of pops.
+  void withhold_pops() { withholds_pops_ = true; }
   /// Whether `result` is that of such calls, of which one failed for lack of a quorum.
   bool has_failed_part(std::optional<ByteView> result) const;
   /// One of the commands that are being asked for, as the client sent it.
@@ -79,6 +85,7 @@ class DataQueue {
     bool silent;
     bool is_tracked;
     bool is_transaction = false;
+    bool pops = false;
   };
 
   /// The commands of one partition that are being asked for.
@@ -100,8 +107,9 @@ class DataQueue {
                      Protocol protocol, Duration took);
   void append_counted(std::string& out, Reader& replies, SessionHost& host,
                       Protocol protocol) const;
-  std::size_t join_count() const;
+  std::size_t join_count(std::size_t bytes_max) const;
   Bytes method_start(ByteView& rest) const;
+  Bytes method_with_prefixes(ByteView pop_prefix) const;
   bool only_reads(ByteView start, ByteView rest) const;
   void answer_each(Reader replies, std::size_t count, SessionHost& host, std::string& out,
                    Protocol protocol);
@@ -118,6 +126,7 @@ class DataQueue {
   std::size_t asked_ = 0;  ///< Commands of the queue in the method being asked for.
   std::size_t reply_bytes_ = 0;
   bool reads_ = false;  ///< That method changes nothing.
+  bool withholds_pops_ = false;
   std::vector<Part> parts_;
   std::size_t dropped_ = 0;
   std::size_t expected_ = 0;  ///< The backend has had a hint of the commands before this one.

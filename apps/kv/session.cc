@@ -240,7 +240,8 @@ std::optional<Ask> Session::ask_data() {
   // Earlier versions cannot limit the replies.
   const bool splits =
       data_.size() > 1 && !shares_batches() && host_.cluster_version() >= cluster_version_waits;
-  return splits ? data_.take_by_partition() : data_.take();
+  if (splits) return data_.take_by_partition();
+  return data_.take(data_.has_pops() ? pop_ticket_.begin() : Bytes{});
 }
 
 /// A command that is the port's own, refused, blocking, or part of a transaction.

@@ -18,6 +18,7 @@
 #include "apps/kv/own_commands.h"
 #include "apps/kv/pending_subscription.h"
 #include "apps/kv/pipeline_guard.h"
+#include "apps/kv/pop_ticket.h"
 #include "apps/kv/reply_encoder.h"
 #include "apps/kv/request_parser.h"
 #include "apps/kv/session_host.h"
@@ -212,6 +213,7 @@ class Session {
   bool runs_ahead(const Judged& command) const;
   bool batches_transactions() const;
   bool defers(const Transaction& transaction) const;
+  bool only_pops(const Transaction& transaction) const;
   ReplyEstimate estimate_replies(const Transaction& transaction) const;
   Ask transaction_ask(Bytes method, bool reads, bool scalar_replies) const;
 
@@ -353,6 +355,7 @@ class Session {
   Transaction transaction_;
   PipelineGuard pipeline_;
   std::optional<WaitTicket> ticket_;  ///< Of the blocking command, if the object records waits.
+  PopTicket pop_ticket_{host_, id_};
   std::variant<Idle, Data, Versions, Executing, Pulling, Invoking, Pushing, Calling,
                AwaitingVersion, Resolving, Attempting, Parked, Consultation, Syncing, ReadingUser,
                Paused, Unsubscribing, PendingSubscription, Confirming>

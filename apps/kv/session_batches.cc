@@ -45,6 +45,17 @@ bool Session::defers(const Transaction& transaction) const {
          std::ranges::none_of(transaction.items(), &Transaction::Item::own);
 }
 
+/// Whether the transaction pops and changes nothing else. Only then does a return undo all of it.
+bool Session::only_pops(const Transaction& transaction) const {
+  bool has_pop = false;
+  for (const Transaction::Item& item : transaction.items()) {
+    const CommandInfo* const info = item.own ? nullptr : facts_.commands.find(words_of(item)[0]);
+    if (info == nullptr || !(info->pops || info->reads)) return false;
+    has_pop = has_pop || info->pops;
+  }
+  return has_pop;
+}
+
 ReplyEstimate Session::estimate_replies(const Transaction& transaction) const {
   constexpr CommandInfo scalar{.reply = ReplyClass::Scalar};
   ReplyEstimate replies;

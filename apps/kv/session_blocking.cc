@@ -87,6 +87,9 @@ void Session::attempt(Attempting attempting) {
         encode_words(unstamped, with_caller(ticket_->wrap(attempting.words, host_)), database_);
     reads = false;
   }
+  const CommandInfo* const info = facts_.commands.find(attempting.words.front());
+  if (info != nullptr && info->pops && replies_now())
+    method = pop_ticket_.begin_with(std::move(method));
   if (attempting.reads) tracking_.remember(attempting.words);
   asked_ = std::move(attempting);
   ask_ = Ask{port_call, encode_call(call_of(facts_, std::move(method), reads))};
@@ -114,6 +117,8 @@ void Session::attempt_again(Attempting attempting) {
 void Session::on_answer(Attempting& asked, const std::optional<ByteView>& value) {
   CommandReply answer =
       reply_of(facts_, value ? decode_result(*value) : std::nullopt, asked.reads, host_);
+  if (pop_ticket_.end(value, std::holds_alternative<CommandReply::Array>(answer.value)))
+    answer = failure(PopTicket::withheld_error);
   if (ticket_ && ticket_->take_ready(answer)) return attempt_again(std::move(asked));
   auto* const failed = std::get_if<CommandReply::Failure>(&answer.value);
   const bool has_wrong_type = failed != nullptr && failed->text.starts_with("WRONGTYPE");
@@ -214,6 +219,7 @@ void Session::unblock(const std::string& error) {
 }
 
 void Session::close() {
+  pop_ticket_.abandon();
   cancel_wait();
   leave_waiters();
   leave_services();

@@ -99,17 +99,21 @@ void Session::ask_executing(Transaction transaction) {
   if (watched.empty() && commands.empty()) return confirm_executed({std::move(transaction)});
   Bytes method = encode_exec(unstamped, watched, commands);
   const ReplyEstimate replies = estimate_replies(transaction);
+  const bool pops = replies_now() && only_pops(transaction);
   if (defers(transaction)) {
     timed_.reset();  // The queue times it.
-    return data_.push_transaction(method, last_name_, replies, !replies_now());
+    return data_.push_transaction(method, last_name_, replies, !replies_now(), pops);
   }
   const bool reads = facts_.object.reads_only(method);
+  if (pops) method = pop_ticket_.begin_with(std::move(method));
   asked_ = Executing{std::move(transaction), std::max(replies.bytes(), scalar_reply_bytes)};
   ask_ = transaction_ask(std::move(method), reads, replies.is_scalar());
 }
 
 void Session::on_answer(Executing& asked, const std::optional<ByteView>& value) {
   CommandReply answer = reply_of(facts_, result_of(value), false, host_);
+  if (pop_ticket_.end(value, std::holds_alternative<CommandReply::Array>(answer.value)))
+    answer = failure(PopTicket::withheld_error);
   if (auto* replies = std::get_if<CommandReply::Array>(&answer.value)) {
     return confirm_executed({std::move(asked.transaction), std::move(*replies)});
   }
@@ -185,6 +189,7 @@ void Session::on_answer(Data& /*asked*/, const std::optional<ByteView>& value) {
   if (is_slow(took)) log_slow(SlowLog::excerpt_of(data_.words_asked(0)), took);
   if (SlowLog& large = host_.command_log.large_replies; value && large.takes(std::ssize(*value)))
     log_command(large, SlowLog::excerpt_of(data_.words_asked(0)), std::ssize(*value));
+  if (pop_ticket_.end(value)) data_.withhold_pops();
   data_.answer(value, host_, output_, protocol_, took);
 }
 

@@ -126,6 +126,7 @@ struct PortStatus {
   std::uint64_t memory_bytes = 0;
 };
 
+class JobReturns;
 class Session;
 
 class SessionHost {
@@ -161,6 +162,8 @@ class SessionHost {
   virtual bool is_outside_members() { return false; }
   /// Whether the object records blocked clients, and numbers its messages.
   virtual bool records_waits() { return false; }
+  /// Null unless the object can put back what a pop has taken.
+  virtual JobReturns* job_returns() { return nullptr; }
   /// Makes a call whose result no client waits for.
   virtual void submit_unanswered(const Ask& /*ask*/) {}
   /// To be called before a client joins `waiters` or subscribes. It may close any session.
@@ -175,6 +178,7 @@ class SessionHost {
   virtual bool peer_has_closed(std::uint64_t /*client*/) { return false; }
   virtual bool has_unread_requests(std::uint64_t /*client*/) { return false; }
   virtual Duration idle_time(std::uint64_t /*client*/) { return Duration::max(); }
+  virtual Duration silent_time(std::uint64_t client) { return idle_time(client); }
   virtual void disconnect(std::uint64_t /*client*/) {}
   /// Calls Session::unblock. Precondition: the client is parked.
   virtual void unblock(std::uint64_t /*client*/, const std::string& /*error*/) {}

@@ -238,6 +238,16 @@ DataCommands::DataCommands(const Object& object, const Object* baseline)
   std::sort(names_.begin(), names_.end());
   for (std::size_t i = 0; i < names_.size(); ++i) known_[names_[i]].index = i;
   if (baseline != nullptr) learn_versions(*baseline);
+  if (has_returns_) learn_pops();
+}
+
+/// COMMAND has only the flags of Redis, so this asks which commands PARLEY.TAKE accepts.
+void DataCommands::learn_pops() {
+  for (auto& [name, info] : known_) {
+    if (!info.writes || !info.adds_no_data) continue;
+    const Bytes probe = encode_words(0, {"PARLEY.TAKE", "probe", "1", "0", name});
+    info.pops = !fails_with(object_.clone()->apply(probe), "NOTAPOP ");
+  }
 }
 
 void DataCommands::learn_versions(const Object& baseline) {

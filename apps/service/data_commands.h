@@ -75,6 +75,7 @@ struct CommandInfo {
   bool writes = false;        ///< It is logged. If neither is set, the arguments decide.
   bool adds_no_data = false;  ///< It has the flag `write`, and not `denyoom`.
   bool blocks = false;
+  bool pops = false;             ///< The object can put back the elements of its reply.
   bool publishes = false;        ///< The port replaces its reply by the number of receivers.
   bool covers_all_keys = false;  ///< Cluster clients add up its replies from all primaries.
   ReplyClass reply = ReplyClass::Any;
@@ -98,16 +99,19 @@ class DataCommands {
   bool has_batch() const { return known_.contains("parley.batch"); }
   bool has_tick() const { return known_.contains("parley.tick"); }
   bool has_wait() const { return known_.contains("parley.wait"); }
+  bool has_returns() const { return has_returns_; }
   bool has_watch() const { return known_.contains("parley.watch"); }
   /// What an empty object answers.
   CommandReply ask_empty(const Words& words) const;
 
  private:
   void learn_versions(const Object& baseline);
+  void learn_pops();
 
   const Object& object_;
   std::vector<std::string> names_;
   std::unordered_map<std::string, CommandInfo> known_;
+  bool has_returns_ = known_.contains("parley.take") && known_.contains("parley.return");
 };
 
 }  // namespace parley::resp

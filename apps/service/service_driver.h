@@ -91,6 +91,7 @@ enum class ServiceMutation : std::uint8_t {
   RecoversLongestLog,  ///< `parley recover` ignores ballots. A test of that command finds it.
   AnyReplicaVetoes,
   FeedSkipsEvents,
+  ReturnsNoJob,
 };
 
 /// Production uses the defaults.

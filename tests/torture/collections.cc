@@ -6,7 +6,7 @@ namespace {
 
 using Commands = std::vector<RespClient::Words>;
 
-constexpr std::string_view collection_kinds = "HSZCCLQQQX";
+constexpr std::string_view collection_kinds = "HSZCCLQRRX";
 
 constexpr const char* swap_field =
     "if redis.call('hget', KEYS[1], ARGV[1]) ~= ARGV[2] then return 0 end "
@@ -57,14 +57,16 @@ Commands counter_commands(const Operation& operation) {
 Commands list_queue_commands(const Operation& operation) {
   const std::string& key = operation.key;
   if (operation.f == "enqueue") return {{"RPUSH", key, operation.argument}};
+  const bool may_return = has_returning_pops(key);
   switch (operation.variant % 5) {
     case 0:
+      if (!may_return) return {{"LMOVE", key, "taken", "LEFT", "RIGHT"}};
       return {{"LPOP", key}};
     case 1:
       return {{"EVAL", pop_in_two_steps, "1", key}};
-    case 2:
-      return {{"BLMOVE", key, "taken", "LEFT", "RIGHT", "0.05"}};
     default:
+      if (!may_return || operation.variant % 5 == 2)
+        return {{"BLMOVE", key, "taken", "LEFT", "RIGHT", "0.05"}};
       return {{"BLPOP", "empty", key, "0.05"}};
   }
 }
@@ -85,7 +87,11 @@ bool is_collection(const std::string& key) {
 }
 
 bool is_queue(const std::string& key) {
-  return key.front() == 'Q' || key.front() == 'X';
+  return key.front() == 'Q' || key.front() == 'X' || has_returning_pops(key);
+}
+
+bool has_returning_pops(const std::string& key) {
+  return key.front() == 'R';
 }
 
 Operation random_collection_operation(Prng& prng, std::string argument, std::int64_t epoch,
@@ -132,6 +138,7 @@ Commands collection_commands(const Operation& operation) {
       return {
           {"MULTI"}, {"RPUSH", key, operation.argument}, {"EVAL", read_log, "1", key}, {"EXEC"}};
     case 'Q':
+    case 'R':
       return list_queue_commands(operation);
     default:
       return stream_queue_commands(operation);

@@ -6,6 +6,7 @@
 //   H  a register in a field of a hash      S  a register that is the only member of a set
 //   Z  a counter in a member's score        C  a counter that scripts keep equal in two keys
 //   L  a log in a list                      Q  a queue in a list      X  a queue in a stream
+//   R  a queue in a list, with the pops whose elements a node may return
 #pragma once
 
 #include <map>
@@ -18,6 +19,7 @@ namespace parley::torture {
 
 bool is_collection(const std::string& key);
 bool is_queue(const std::string& key);
+bool has_returning_pops(const std::string& key);
 
 /// `argument` is a value that was never used. `seen` has the values that were last read.
 Operation random_collection_operation(Prng& prng, std::string argument, std::int64_t epoch,

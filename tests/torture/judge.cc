@@ -39,6 +39,37 @@ bool read_key(const std::string& key, const std::vector<std::string>& addresses,
   return false;
 }
 
+/// Other clients may pass an element between its pop and its return. After a pop with an unknown
+/// outcome, each element that arrives is thus checked in a queue of its own: it must have been
+/// pushed, and must arrive only once. The missing elements stay, and each needs such a pop.
+void isolate_returnable_elements(history::History& history) {
+  const auto text_in = [](const std::optional<history::Value>& value) {
+    const auto* const text = value ? std::get_if<std::string>(value->scalar()) : nullptr;
+    return text == nullptr ? std::string{} : *text;
+  };
+  const auto element_of = [&](const history::Operation& operation) {
+    const bool has_popped = operation.invoke.f == "dequeue" && operation.answer;
+    return text_in(has_popped ? operation.answer->value : operation.invoke.value);
+  };
+  std::map<std::string, std::size_t> unknown_from;
+  for (const history::Operation& operation : history.operations) {
+    const std::string key = text_in(operation.invoke.key);
+    if (operation.invoke.f == "dequeue" && !operation.answer && has_returning_pops(key))
+      unknown_from.emplace(key, operation.begin);
+  }
+  std::set<std::string> isolated;
+  for (const history::Operation& operation : history.operations) {
+    const auto from = unknown_from.find(text_in(operation.invoke.key));
+    if (operation.invoke.f == "dequeue" && !element_of(operation).empty() &&
+        from != unknown_from.end() && operation.end > from->second)
+      isolated.insert(from->first + '/' + element_of(operation));
+  }
+  for (history::Operation& operation : history.operations) {
+    const std::string own_key = text_in(operation.invoke.key) + '/' + element_of(operation);
+    if (isolated.contains(own_key)) operation.invoke.key = history::Scalar{own_key};
+  }
+}
+
 std::string describe(const history::History& history, const history::Counterexample& found) {
   std::string text;
   for (const std::size_t position : found.minimal) {
@@ -109,7 +140,8 @@ Result<Judged> judge(const std::string& file, std::uint64_t seconds_max, history
     reader.feed(std::string_view{piece}.substr(0, static_cast<std::size_t>(in.gcount())));
   }
   if (!in.eof()) return Error{ErrorCode::Io, file + ": cannot be read"};
-  const history::History history = reader.finish();
+  history::History history = reader.finish();
+  if (model == history::Model::Queue) isolate_returnable_elements(history);
   history::Problem problem = history::understand(history, model, faults);
   if (faults.has_errors()) {
     return Error{ErrorCode::BadSource, file + ": " + faults.sorted().front().message};

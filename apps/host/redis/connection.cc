@@ -2,6 +2,8 @@
 #include "apps/host/redis/connection.h"
 
 #include <linux/sockios.h>
+#include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <sys/ioctl.h>
 #include <sys/socket.h>
@@ -202,6 +204,14 @@ void Connection::resume_soon() {
 bool Connection::peer_has_closed() const {
   pollfd state{.fd = socket_.fd(), .events = POLLRDHUP, .revents = 0};
   return ended_ || ::poll(&state, 1, 0) > 0;
+}
+
+Duration Connection::silent_time() const {
+  tcp_info state{};
+  socklen_t size = sizeof(state);
+  if (::getsockopt(socket_.fd(), IPPROTO_TCP, TCP_INFO, &state, &size) != 0) return idle_time();
+  if (state.tcpi_state == TCP_CLOSE) return Duration::max();
+  return std::chrono::milliseconds{std::min(state.tcpi_last_data_recv, state.tcpi_last_data_sent)};
 }
 
 bool Connection::has_unread_requests() const {

@@ -61,6 +61,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   bool peer_has_closed() const override;
   bool has_unread_requests() const override;
   Duration idle_time() const override { return SteadyClock::now() - read_at_; }
+  Duration silent_time() const override;
   void disconnect() override { finish(); }
 
  private:

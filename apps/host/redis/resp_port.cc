@@ -130,6 +130,9 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
 
   void add_metrics(MetricsText& out) const override {
     metrics_.add_to(out, connections_.size(), statistics);
+    out.counter("parley_kv_returned_jobs_total",
+                "Popped elements that this node has put back, because no client received them.", {},
+                static_cast<double>(returns().returned_total()));
     buffers_.add_metrics(out);
     if (!tls_) return;
     out.gauge("parley_resp_certificate_expiry_timestamp_seconds",

@@ -20,6 +20,7 @@ constexpr std::uint64_t runs_per_idle_run = 6;
 constexpr std::size_t audits_per_pipeline_max = 64;
 /// Calls that their clients have abandoned may still take effect meanwhile.
 constexpr Duration audit_pause = 600ms;
+constexpr std::string_view returned_jobs_variant = "returned_jobs";
 
 struct CheckText {
   const char* name;
@@ -127,6 +128,7 @@ void RedisWorkload::begin(const Plan& plan) {
   // Every write logs the time, so a wrong timestamp shows only in a store that is nearly idle.
   const bool is_nearly_idle = below(runs_per_idle_run) == 0;
   if (is_nearly_idle) mix_.assign(1, run_lock);
+  if (plan_.variant == returned_jobs_variant) mix_.assign(1, run_returned_jobs);
   const std::uint64_t each = is_nearly_idle ? 1 : 1 + below(scenarios_per_client_max);
   for (std::uint64_t i = 0; i < plan_.clients * (each + 1); ++i) {
     const Duration at =
@@ -245,6 +247,9 @@ void RedisWorkload::on_exchange_ended() {
 }
 
 void RedisWorkload::read_audits() {
+  // on_exchange_ended tries again. A return that never ends violates the run's progress.
+  const auto is_returning = [](const auto& each) { return each.second.returns().has_open_calls(); };
+  if (plan_.variant == returned_jobs_variant && std::ranges::any_of(ports_, is_returning)) return;
   std::vector<Words> reads;
   while (reads.size() < std::min(audits_.size(), audits_per_pipeline_max)) {
     reads.push_back(audits_[reads.size()].first);

@@ -23,6 +23,9 @@ void run_lock(RedisWorkload& workload);
 void run_large_writes(RedisWorkload& workload);
 /// A job is taken at most once, and not by a pop that ended before the job was pushed.
 void run_workers(RedisWorkload& workload);
+/// Each job reaches one worker or stays in its queue, in order, although workers give up their
+/// pops. It is in no mix: it runs alone, in a workload with the variant `returned_jobs`.
+void run_returned_jobs(RedisWorkload& workload);
 /// A parked client gets an element before a later command can remove it.
 void run_signal(RedisWorkload& workload);
 /// A subscriber gets committed messages in their order, and none from before its subscription.

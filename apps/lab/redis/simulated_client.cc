@@ -9,6 +9,7 @@ namespace parley::resp {
 
 void SimulatedClient::connect(SimulatedPort& port) {
   is_open_ = true;
+  if (port.job_returns() != nullptr) crashed_with_pops_ = port.crashed_with_pops();
   link_ = port.accept([this](std::string bytes) {
     workload_.after({}, [this, kept = std::move(bytes)] { receive(kept); });
   });
@@ -27,7 +28,11 @@ void SimulatedClient::send(const std::vector<Words>& commands, Duration timeout,
 }
 
 void SimulatedClient::receive(const std::string& bytes) {
-  if (!is_open_) return;
+  if (!is_open_) {
+    std::string_view rest = bytes;
+    while (auto reply = take_flat_reply(rest)) unread_.emplace_back(workload_.now(), *reply);
+    return;
+  }
   if (bytes.empty()) return close();
   for (std::string_view rest = bytes; !rest.empty();) {
     std::optional<FlatReply> taken = take_flat_reply(rest);
@@ -45,7 +50,7 @@ void SimulatedClient::receive(const std::string& bytes) {
 
 void SimulatedClient::close() {
   is_open_ = false;
-  if (const auto link = std::exchange(link_, {}).lock()) link->close_from_client();
+  if (const auto link = std::exchange(link_, {}).lock()) link->close_from_client(resets_);
   finish();
 }
 

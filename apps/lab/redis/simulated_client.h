@@ -29,6 +29,8 @@ class SimulatedClient {
   /// Precondition: the last pipeline has ended.
   void send(const std::vector<Words>& commands, Duration timeout, Done done);
   void close();
+  /// Makes `close` reset the connection.
+  void close_with_reset() { resets_ = true; }
   bool is_open() const { return is_open_; }
   /// Whether it waits for replies.
   bool is_waiting() const { return done_ != nullptr; }
@@ -38,6 +40,10 @@ class SimulatedClient {
   std::uint64_t calls() const;
   /// The payloads that its subscriptions have received.
   const Words& messages() const { return messages_; }
+  /// What its node wrote after the client had closed the connection, and when.
+  const std::vector<std::pair<Duration, FlatReply>>& unread_replies() const { return unread_; }
+  /// Whether its node could not return jobs when the client connected, or has crashed with a pop.
+  bool may_have_lost_jobs() const { return crashed_with_pops_ == nullptr || *crashed_with_pops_; }
 
  private:
   void receive(const std::string& bytes);
@@ -51,6 +57,9 @@ class SimulatedClient {
   std::uint64_t exchanges_ = 0;
   Done done_;
   Words messages_;
+  bool resets_ = false;
+  std::vector<std::pair<Duration, FlatReply>> unread_;
+  std::shared_ptr<const bool> crashed_with_pops_;
 };
 
 }  // namespace parley::resp

@@ -23,8 +23,9 @@ void SimulatedLink::write(std::string_view bytes) {
   resume_soon();
 }
 
-void SimulatedLink::close_from_client() {
+void SimulatedLink::close_from_client(bool resets) {
   peer_has_closed_ = true;
+  is_reset_ = resets;
   resume_soon();
 }
 
@@ -33,6 +34,7 @@ Duration SimulatedLink::idle_time() const {
 }
 
 void SimulatedLink::take_answer(std::optional<ByteView> value) {
+  if (is_reset_) disconnect();
   if (output_) session_.answer(value);
   resume();
 }
@@ -56,6 +58,7 @@ void SimulatedLink::resume_soon() {
 
 void SimulatedLink::resume() {
   if (!output_) return;
+  if (is_reset_) return disconnect();
   if (!unread_.empty() && session_.wants_input()) {
     const bool takes_all = port_.prng_.below(2) == 0;
     const std::size_t size = takes_all ? unread_.size() : 1 + port_.prng_.below(unread_.size());
@@ -122,6 +125,7 @@ void SimulatedPort::ask_peers(const Words& question, Duration timeout, const Ask
 }
 
 void SimulatedPort::on_crashed() {
+  *crashed_with_pops_ = returns().has_open_calls();
   for (const auto& [id, link] : connections_) static_cast<SimulatedLink&>(*link).hang_up();
 }
 

@@ -25,7 +25,8 @@ class SimulatedLink final : public ClientLink, public std::enable_shared_from_th
   SimulatedLink(SimulatedPort& port, std::uint64_t id, Output output);
 
   void write(std::string_view bytes);
-  void close_from_client();
+  /// With `resets`, the node drops the connection without waiting for its call.
+  void close_from_client(bool resets = false);
   /// Tells the client that the connection has ended.
   void hang_up();
   SimulatedPort& port() const { return port_; }
@@ -53,6 +54,7 @@ class SimulatedLink final : public ClientLink, public std::enable_shared_from_th
   Duration written_at_{};
   std::uint64_t calls_ = 0;
   bool peer_has_closed_ = false;
+  bool is_reset_ = false;
 };
 
 class SimulatedPort final : public ClientServices {
@@ -65,6 +67,8 @@ class SimulatedPort final : public ClientServices {
 
   std::shared_ptr<SimulatedLink> accept(SimulatedLink::Output output);
   void on_crashed();
+  /// It outlives the port, and becomes true if the node crashes before it has settled all pops.
+  std::shared_ptr<const bool> crashed_with_pops() const { return crashed_with_pops_; }
   /// For a gateway: `state` returns a replica whose events this node has all received, or null.
   void check_against(std::function<const Object*()> state) { known_state_ = std::move(state); }
   void set_limits(const RequestLimits& limits) { facts_.limits = limits; }
@@ -96,6 +100,7 @@ class SimulatedPort final : public ClientServices {
   std::map<PrincipalId, SimulatedPort>* ports_ = nullptr;
   std::vector<std::unique_ptr<ServiceDriver::Timer>> question_timers_;
   std::uint64_t last_id_ = 0;
+  std::shared_ptr<bool> crashed_with_pops_ = std::make_shared<bool>(false);
 };
 
 }  // namespace parley::resp

@@ -80,7 +80,12 @@ class WorkerRound : public std::enable_shared_from_this<WorkerRound> {
     const auto takes_it_later = [&](const Exchange& other) {
       return other.sent > pop.ended && std::ranges::count(other.replies[0].texts, job) > 0;
     };
+    // A pop without a result may have held the job until its node returned it.
+    const auto may_hold_it = [&](const Exchange& other) {
+      return other.sent <= pop.ended && may_have_taken(other, push);
+    };
     return push.replies.back().succeeded() && push.ended < pop.sent &&
+           std::ranges::none_of(pops_, may_hold_it) &&
            (std::ranges::count(left, job) > 0 || std::ranges::any_of(pops_, takes_it_later));
   }
 

@@ -32,11 +32,9 @@ bool command_adds_data(const resp::CallTarget& target, WordViews words, int dept
   // A negative lease cancels a wait, and does not run its command.
   if (words.size() > 2 && resp::equal_words(words[0], "PARLEY.WAIT") && words[2] == "-1")
     return false;
-  constexpr std::pair<std::string_view, std::size_t> prefixes[] = {{"PARLEY.TICK", 1},
-                                                                   {"PARLEY.DB", 2},
-                                                                   {"PARLEY.AS", 3},
-                                                                   {"PARLEY.WITH", 3},
-                                                                   {"PARLEY.WAIT", 5}};
+  constexpr std::pair<std::string_view, std::size_t> prefixes[] = {
+      {"PARLEY.TICK", 1}, {"PARLEY.DB", 2},   {"PARLEY.AS", 3},
+      {"PARLEY.WITH", 3}, {"PARLEY.TAKE", 4}, {"PARLEY.WAIT", 5}};
   for (const auto& [name, size] : prefixes) {
     if (resp::equal_words(words[0], name))
       return command_adds_data(target, words_after(words, size), depth + 1);

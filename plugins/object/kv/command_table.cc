@@ -8,6 +8,7 @@
 #include "plugins/object/kv/hyperloglog/commands.h"
 #include "plugins/object/kv/list/commands.h"
 #include "plugins/object/kv/rdb/commands.h"
+#include "plugins/object/kv/returning.h"
 #include "plugins/object/kv/script/commands.h"
 #include "plugins/object/kv/server/commands.h"
 #include "plugins/object/kv/set/commands.h"
@@ -52,6 +53,10 @@ constexpr std::array basic_commands = std::to_array<CommandSpec>({
      "Runs a command in another database.", 4},
     {"parley.keyspace", 1, reads | fast, 0, 0, 0, run_parley_keyspace, server,
      "Counts the keys of each database.", 4},
+    {"parley.return", -3, writes | not_in_scripts, 0, 0, 0, run_parley_return, transactions,
+     "Puts back the elements of pops that no client has received.", 7},
+    {"parley.take", -5, writes | not_in_scripts, 0, 0, 0, run_parley_take, transactions,
+     "Runs a pop, and remembers its elements until its node confirms them.", 7},
     {"parley.wait", -6, writes | not_in_scripts, 0, 0, 0, run_parley_wait, transactions,
      "Attempts a blocking command, and records its client if it finds nothing.", 5},
     {"parley.with", -4, writes | nests, 0, 0, 0, run_parley_with, transactions,

@@ -48,6 +48,8 @@ enum CommandFlag : std::uint16_t {
   amplifies = 64,
   not_in_scripts = 128,
   takes_job = 256,  ///< Hands an element to a worker, and may use the reserve of the quota.
+  /// Leaves its elements nowhere but in its reply, so PARLEY.RETURN can put them back.
+  returns_job = 512,
 };
 
 struct CommandSpec {
@@ -82,11 +84,12 @@ std::vector<std::string_view> keys_of(const CommandSpec& spec, Words words);
 /// Null if there is no such command under that cluster version.
 const CommandSpec* known_command(std::uint32_t cluster_version, std::string_view name);
 
-/// A command without its prefixes `PARLEY.DB number` and `PARLEY.AS user origin`.
+/// A command without its prefixes PARLEY.TAKE, `PARLEY.DB number` and `PARLEY.AS user origin`.
 struct Addressed {
   std::size_t database = 0;
   Words words;
   Words caller{};  ///< The two arguments of PARLEY.AS, or none.
+  bool has_take = false;
 };
 /// Words without a valid prefix are returned as they are, with `database`.
 Addressed address_of(std::uint32_t cluster_version, Words words, std::size_t database = 0);
@@ -95,7 +98,7 @@ Addressed address_of(std::uint32_t cluster_version, Words words, std::size_t dat
 Words without_options(std::uint32_t cluster_version, Words words);
 
 /// Whether the words, run as a command under that cluster version, can never change a state.
-bool only_reads(Words words, std::uint32_t cluster_version = version_with_batched_transactions);
+bool only_reads(Words words, std::uint32_t cluster_version = version_with_returns);
 /// The one key that the words, run as a command, are about; nullopt if they are
 /// about more than one, or all. Words that need no key count as being about the empty one.
 std::optional<std::string_view> only_key(Words words);

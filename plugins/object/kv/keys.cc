@@ -95,6 +95,7 @@ std::size_t Keys::count() const {
 template <class Make>
 void Keys::put_made(std::string_view key, std::int64_t deadline_ms, Make&& make) {
   if (deadline_ms <= expired_to_ms()) {
+    forget_pops(key);
     const Entry* const old = tree().find(hash_of(key), key);
     if (old == nullptr) return;
     if (old->last_deadline_ms() <= expired_to_ms()) return remove_expired(*old);
@@ -128,6 +129,7 @@ void Keys::put(std::string_view key, std::string_view value, std::int64_t deadli
 }
 
 void Keys::put_like(std::string_view key, const Entry& source, std::int64_t deadline_ms) {
+  if (!state_.pops.empty() && &source != tree().find(hash_of(key), key)) forget_pops(key);
   put_made(key, deadline_ms, [&](std::uint64_t version) {
     return EntryPointer::make_like(key, source, version, deadline_ms);
   });
@@ -142,6 +144,12 @@ void Keys::set_deadline(std::string_view key, const Entry& entry, std::int64_t d
 void Keys::store(std::string_view key, std::unique_ptr<Collection> collection,
                  std::int64_t deadline_ms) {
   if (!keeps_key(*collection)) return static_cast<void>(erase_and_notify(key));
+  forget_pops(key);
+  create(key, std::move(collection), deadline_ms);
+}
+
+void Keys::create(std::string_view key, std::unique_ptr<Collection> collection,
+                  std::int64_t deadline_ms) {
   put_made(key, deadline_ms, [&](std::uint64_t version) {
     return make_collection_entry(key, std::move(collection), version, deadline_ms);
   });
@@ -210,6 +218,7 @@ void Keys::remove_expired(const Entry& entry) {
 }
 
 void Keys::notify_expired(const Entry& entry) {
+  forget_pops(entry.key());
   if (entry.deadline_ms() == entry.last_deadline_ms()) {
     ++state_.expired.keys;
     return notify(EventClass::Expired, "expired", entry.key());
@@ -254,6 +263,8 @@ Entry& Keys::resize_string(std::string_view key, std::size_t size) {
 }
 
 bool Keys::erase(std::string_view key) {
+  // The key may be absent only because its last element was popped.
+  forget_pops(key);
   const Entry* const entry = tree().find(hash_of(key), key);
   if (entry == nullptr) return false;
   const bool was_there = is_live(*entry);
@@ -303,6 +314,8 @@ void Keys::remove(const Entry& entry) {
 
 void Keys::clear() {
   invalidate_all();
+  moment_.meter.record(state_.pops.entries().size());
+  state_.pops.forget_database(database_);
   if (tree().empty()) return;
   if (state_.cluster_version > 1) state_.deletions = Deletions{state_.version};
   if (state_.has_collections()) ++state_.version;
@@ -318,6 +331,7 @@ void Keys::swap_with(std::size_t other_database) {
   Tree& other = state_.database_to_change(other_database);
   std::swap(whole_tree_to_change(), other);
   std::swap(volatile_hashes(), state_.volatile_hashes[other_database]);
+  moment_.meter.record(cost::of_parsing(state_.pops.swap_databases(database_, other_database)));
   ++state_.version;
   if (moment_.like_valkey) {
     state_.swap_versions.resize(databases_count);
@@ -335,6 +349,7 @@ void Keys::signal(std::string_view key) {
 void Keys::begin_write() {
   state_.now_ms = now_ms();
   if (!state_.waits.empty()) state_.waits.reclaim(now_ms());
+  if (!state_.pops.empty()) state_.pops.reclaim(now_ms());
   if (!state_.audience.empty() && state_.audience.reclaim(now_ms())) {
     state_.events.append(
         {ObjectEvent::Kind::MessagesLost, 0, "__redis__:invalidate", {}, state_.version + 1});
@@ -363,6 +378,7 @@ bool Keys::reclaim_one() {
 
 void Keys::shift_times(std::int64_t by_ms, std::uint64_t after_version) {
   state_.waits.shift(by_ms);
+  state_.pops.shift(by_ms, after_version + 1);
   state_.audience.shift(by_ms);
   for (std::size_t number = 0; number < state_.databases_in_use(); ++number) {
     Tree& keys = in(number).whole_tree_to_change();

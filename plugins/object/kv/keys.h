@@ -24,6 +24,7 @@
 #include "plugins/object/kv/entry_cache.h"
 #include "plugins/object/kv/events.h"
 #include "plugins/object/kv/limits.h"
+#include "plugins/object/kv/pops.h"
 #include "plugins/object/kv/server/audience.h"
 #include "plugins/object/kv/settings.h"
 #include "plugins/object/kv/tree.h"
@@ -63,6 +64,7 @@ struct State {
   server::Audience audience{};
   /// By database, the version of its last SWAPDB with Moment::like_valkey. Empty: there was none.
   std::vector<std::uint64_t> swap_versions{};
+  Pops pops{};  ///< Empty before version_with_returns.
   // Only for INFO. They are not in snapshots, so no reply of the object may depend on them.
   valkey::ExpiredCounts expired{};
   std::array<std::int32_t, databases_count> volatile_hashes{};
@@ -76,7 +78,8 @@ struct State {
   bool mirrors_redis = false;
   /// A private copy that writes an RDB file with BackLengths::Narrow (rdb/format.h).
   bool writes_narrow_listpacks = false;
-  bool writes_for_valkey = false;        ///< The same, and with Valkey's form of field deadlines.
+  bool writes_for_valkey = false;  ///< The same, and with Valkey's form of field deadlines.
+  ReturnMutation return_mutation = ReturnMutation::None;
   EntryCache<EntryPointer> unpacked{};   ///< The twins of packed entries. Each command trims it.
   EntryCache<std::int64_t> estimates{};  ///< Of PFCOUNT.
 
@@ -138,6 +141,13 @@ inline std::int32_t volatile_count(const Entry& entry) {
 /// How much of the reserve for workers (quota.h) a command may use.
 enum class Reserve : std::uint8_t { None, Half, Whole };
 
+/// The arguments of PARLEY.TAKE.
+struct Taking {
+  PopCallId call = 0;
+  PopCallId first = 0;  ///< Of the same node.
+  PopCallId confirmed_below = 0;
+};
+
 /// When one method happens, with all its commands, and what they took so far.
 struct Moment {
   std::int64_t now_ms = 0;  ///< Not before the state's own time.
@@ -171,6 +181,7 @@ struct Moment {
   /// The words of the whole method. Empty in a script, whose reads are not logged.
   std::span<const std::string_view> method{};
   bool wants_tick = false;         ///< The method only reads, and must be repeated as a write.
+  std::optional<Taking> taking{};  ///< If it is set, the store remembers what pops take.
   Savepoint* savepoint = nullptr;  ///< If it is not null, it must keep each key before a change.
 };
 
@@ -263,6 +274,8 @@ class Keys {
   bool erase(std::string_view key);
   /// The same, with the notification `del`.
   bool erase_and_notify(std::string_view key);
+  /// Removes a live key whose last elements are popped. Unlike a deletion, that keeps its Pops.
+  void erase_emptied(std::string_view key) { remove(*find(key)); }
   /// Removes the expired fields of a live hash.
   void reclaim_fields(std::string_view key) { pack(*own(key)); }
   /// Empties this database.
@@ -296,6 +309,10 @@ class Keys {
   std::int32_t& volatile_hashes() { return state_.volatile_hashes[database_]; }
   template <class Make>
   void put_made(std::string_view key, std::int64_t deadline_ms, Make&& make);
+  /// As `store`, but the key is not replaced, so its Pops stay.
+  void create(std::string_view key, std::unique_ptr<Collection> collection,
+              std::int64_t deadline_ms = no_deadline);
+  void forget_pops(std::string_view key) { state_.pops.forget({database_, key}); }
   void note_change(std::string_view key);
   void invalidate(std::string_view key, std::string_view origin);
   void invalidate_all();
@@ -354,7 +371,7 @@ class Edit {
       keys_.finish_change(*entry_, size_before_);
       if (remains) keys_.pack(*entry_);
     } else {
-      keys_.store(key_, std::move(created_));
+      keys_.create(key_, std::move(created_));
     }
     for (const std::string_view event : events_) {
       if (!event.empty()) keys_.notify(event_class_of(T::type_id), event, key_);

@@ -29,8 +29,11 @@ CommandReply same_objects() {
 /// Removes the source first, so that a large value is never charged twice.
 void move_entry(Call& call, const Entry& entry, Keys to, std::string_view key) {
   const EntryPointer kept{entry};
+  const Pops pops = call.state.pops;
   call.keys.erase(entry.key());
   to.put_like(key, *kept, kept->deadline_ms());
+  call.meter.record(cost::of_parsing(
+      call.state.pops.copy_key(pops, {call.keys.database(), kept->key()}, {to.database(), key})));
   const bool renames = to.database() == call.keys.database();
   call.keys.notify(EventClass::Generic, renames ? "rename_from" : "move_from", kept->key());
   to.notify(EventClass::Generic, renames ? "rename_to" : "move_to", key);

@@ -38,6 +38,8 @@ inline constexpr std::uint32_t version_with_ordered_arrivals = 6;
 /// From this version on, PARLEY.WITH can ask for the reply limit of an empty store, by this size.
 inline constexpr std::uint32_t version_with_raised_replies = 6;
 inline constexpr std::int64_t raised_reply_request = std::int64_t{1} << 32;
+/// From this version on, the store can put back what a pop has taken (returning.h).
+inline constexpr std::uint32_t version_with_returns = 7;
 /// From this version on, a page of a collection is bounded in bytes, and the budget of a command
 /// replaces the fixed counts of elements and keys that it may visit.
 inline constexpr std::uint32_t version_with_byte_limits = 7;

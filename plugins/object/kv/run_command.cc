@@ -9,6 +9,7 @@
 #include "plugins/object/kv/commands.h"
 #include "plugins/object/kv/limits.h"
 #include "plugins/object/kv/quota.h"
+#include "plugins/object/kv/returning.h"
 #include "plugins/object/kv/savepoint.h"
 #include "plugins/object/kv/server/permissions.h"
 #include "plugins/object/kv/waiting.h"
@@ -260,7 +261,7 @@ struct KeysSeen {
     key = seen;
   }
   void see_command(Words words) {
-    words = address_of(version_with_waits, words).words;
+    words = address_of(version_with_returns, words).words;
     const CommandSpec* const spec = usable(words);
     if (spec == nullptr) return;  // An error, whatever the state.
     has_command = true;
@@ -304,6 +305,9 @@ std::vector<std::string_view> keys_of(const CommandSpec& spec, Words words) {
 Addressed address_of(std::uint32_t cluster_version, Words words, std::size_t database) {
   Addressed command{database, words};
   if (cluster_version < version_with_collections) return command;
+  command.has_take = cluster_version >= version_with_returns && words.size() > take_words_count &&
+                     is_word(words[0], "parley.take");
+  if (command.has_take) command.words = words.subspan(take_words_count);
   take_database(command);
   if (command.words.size() > 3 && is_word(command.words[0], "parley.as") &&
       cluster_version >= version_with_users) {
@@ -327,7 +331,7 @@ bool only_reads(Words words, std::uint32_t cluster_version) {
 
 std::optional<std::string_view> only_key(Words words) {
   KeysSeen seen;
-  words = address_of(version_with_waits, without_options(version_with_waits, words)).words;
+  words = address_of(version_with_returns, without_options(version_with_waits, words)).words;
   const CommandSpec* spec = usable(words);
   if (spec != nullptr && spec->run == run_parley_tick) {
     words = address_of(version_with_waits, words.subspan(1)).words;
@@ -376,6 +380,7 @@ bool stays_within(std::string_view partition, Words words) {
 CommandReply run_command(State& state, Moment& moment, Words words, Within within,
                          std::size_t database) {
   const Addressed inner = address_of(state.cluster_version, words, database);
+  if (inner.has_take) return run_taking(state, moment, words, within, database);
   const server::CallerScope scope{moment, inner.caller};
   words = inner.words;
   database = inner.database;

@@ -21,6 +21,7 @@ constexpr std::uint8_t fourth_form = 0x84;
 constexpr std::uint8_t fifth_form = 0x85;
 constexpr std::uint8_t sixth_form = 0x86;
 constexpr std::uint8_t seventh_form = 0x87;
+constexpr std::uint8_t eighth_form = 0x88;
 
 /// A snapshot has a table for each database, and then these.
 constexpr std::size_t scripts_table = databases_count;
@@ -28,12 +29,14 @@ constexpr std::size_t waits_table = scripts_table + 1;
 constexpr std::size_t settings_table = waits_table + 1;
 constexpr std::size_t users_table = settings_table + 1;
 constexpr std::size_t audience_table = users_table + 1;
+constexpr std::size_t pops_table = audience_table + 1;
 
 /// The most that an entry takes beyond its key and value: two sizes, type, version and deadline.
 constexpr std::uint64_t entry_fields_size_max = 4 + 4 + 1 + 10 + 10;
 static_assert(key_charge >= entry_fields_size_max);
 
 const Tree& table_of(const State& state, std::size_t table) {
+  if (table == pops_table) return state.pops.entries();
   if (table == audience_table) return state.audience.entries();
   if (table == users_table) return state.users;
   if (table == settings_table) return state.settings.entries();
@@ -42,6 +45,7 @@ const Tree& table_of(const State& state, std::size_t table) {
 }
 
 std::uint8_t form_of(const State& state) {
+  if (!state.pops.empty()) return eighth_form;
   if (!state.swap_versions.empty()) return seventh_form;
   // Release 0.3.0 would ignore such a limit, so it must not read the user.
   for (Tree::Cursor at = state.users.begin(); at; at.next()) {
@@ -57,6 +61,7 @@ std::uint8_t form_of(const State& state) {
 }
 
 std::size_t tables_count(std::uint8_t form) {
+  if (form >= eighth_form) return pops_table + 1;
   if (form >= sixth_form) return audience_table + 1;
   if (form == fifth_form) return settings_table + 1;
   if (form == fourth_form) return waits_table + 1;
@@ -123,7 +128,8 @@ class StateReader {
         version_offset_(version_offset),
         is_large_(cluster_version >= version_with_collections),
         has_field_expiry_(cluster_version >= version_with_field_expiry),
-        has_valkey_data_(cluster_version >= version_with_valkey_data) {}
+        has_valkey_data_(cluster_version >= version_with_valkey_data),
+        has_pops_(cluster_version >= version_with_returns) {}
 
   /// `unfetched` counts down bytes that are known to follow the parts that were fetched.
   ImportResult read(const std::uint64_t& unfetched = 0) {
@@ -156,7 +162,8 @@ class StateReader {
 
   bool read_head() {
     form_ = in_.u8();
-    const std::uint8_t last_form = has_valkey_data_    ? seventh_form
+    const std::uint8_t last_form = has_pops_           ? eighth_form
+                                   : has_valkey_data_  ? seventh_form
                                    : has_field_expiry_ ? sixth_form
                                    : is_large_         ? fourth_form
                                                        : second_form;
@@ -220,18 +227,19 @@ class StateReader {
     return in_order ? ImportResult::Done : ImportResult::Malformed;
   }
 
-  /// A wait, a user or an entry of the audience.
+  /// A wait, a user, or an entry of the audience or of the pops.
   ImportResult read_record(std::size_t table) {
     key_ = text_of(in_.bytes(value_size_max));
     const auto type = static_cast<Type>(in_.u8());
-    value_ = text_of(in_.bytes(value_size_max));
+    value_ = text_of(in_.bytes(table == pops_table ? Pops::bytes_max : value_size_max));
     const std::uint64_t version = in_.varint();
     const auto deadline_ms = static_cast<std::int64_t>(in_.varint());
     if (!in_.ok() || type != Type::String || deadline_ms < 0 || deadline_ms == no_deadline)
       return ImportResult::Malformed;
     EntryPointer entry =
         EntryPointer::make(key_, value_, version, deadline_ms == 0 ? no_deadline : deadline_ms);
-    const bool is_read = table == waits_table ? state_.waits.append(std::move(entry))
+    const bool is_read = table == waits_table  ? state_.waits.append(std::move(entry))
+                         : table == pops_table ? state_.pops.append(std::move(entry))
                          : table == users_table
                              ? deadline_ms == 0 && state_.users.append_sorted(0, std::move(entry))
                              : state_.audience.append(std::move(entry));
@@ -253,6 +261,7 @@ class StateReader {
   bool is_large_;
   bool has_field_expiry_;
   bool has_valkey_data_;
+  bool has_pops_;
   std::uint8_t form_ = 0;
   std::uint64_t used_ = 0;
   std::string key_;
@@ -303,6 +312,7 @@ State exported_state(const State& state) {
   State exported = state;
   exported.deletions = {};
   exported.waits = {};
+  exported.pops = {};
   exported.audience = {};
   exported.provisional.reset();
   exported.swap_version = 0;
@@ -322,8 +332,9 @@ void write_export(const State& state, Bytes& out) {
 bool read_snapshot(const NextPart& next, State& state) {
   State read{.cluster_version = state.cluster_version,
              .writes_narrow_listpacks = state.writes_narrow_listpacks,
-             .writes_for_valkey = state.writes_for_valkey};
-  if (StateReader{next, read, 0, version_with_valkey_data}.read() != ImportResult::Done) {
+             .writes_for_valkey = state.writes_for_valkey,
+             .return_mutation = state.return_mutation};
+  if (StateReader{next, read, 0, version_with_returns}.read() != ImportResult::Done) {
     return false;
   }
   read.quota = state.quota;
@@ -360,6 +371,11 @@ ImportResult read_export(const NextPart& next, State& state, std::uint64_t size)
   read.audience.shift(read.now_ms - state.now_ms);
   read.waits = state.waits;
   read.waits.shift(read.now_ms - state.now_ms);
+  // The popped keys are gone, but a call that was given up must still take nothing.
+  read.pops = state.pops;
+  for (std::size_t number = 0; number < databases_count; ++number)
+    read.pops.forget_database(number);
+  read.pops.shift(read.now_ms - state.now_ms, 0);
   state = std::move(read);
   return result;
 }

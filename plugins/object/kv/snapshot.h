@@ -9,6 +9,7 @@
 //            | 0x85 provisional:varint deletions swap_version:varint time count{19} typed*
 //            | 0x86 provisional:varint deletions swap_version:varint time count{21} typed*
 //            | 0x87 provisional:varint deletions swap_version:varint{17} time count{21} typed*
+//            | 0x88 provisional:varint deletions swap_version:varint{17} time count{22} typed*
 //   time     = now:varint version:varint
 //   entry    = key value version:varint deadline:varint                    0 for no deadline
 //   typed    = key type:u8 (value | collection) version:varint deadline:varint
@@ -16,8 +17,9 @@
 // Entries are in the order of their trees. The third form has the 16 databases and then the
 // scripts, to which the fourth adds the waits of blocked clients, the fifth the settings, and the
 // sixth the users and the audience. The seventh adds a swap version for each database, and its
-// users may be limited to databases. A state is written in the lowest form that can hold it. The
-// first is that of release 0.1.0, and of every export that has only strings in database 0.
+// users may be limited to databases. The eighth adds the pops. A state is written in the lowest
+// form that can hold it. The first is that of release 0.1.0, and of every export that has only
+// strings in database 0.
 #pragma once
 
 #include "core/api/convertible_object.h"
@@ -33,7 +35,7 @@ void write_snapshot(const State& state, Bytes& out);
 bool write_snapshot_part(const State& state, Bytes& cursor, std::size_t size, Bytes& out);
 /// As Object::discard_before.
 void discard_written(State& state, ByteView cursor);
-/// Without the deletions, the waits, the audience, the last SWAPDB and the provisional time.
+/// Without the deletions, waits, pops and audience, the last SWAPDB and the provisional time.
 State exported_state(const State& state);
 void write_export(const State& state, Bytes& out);
 

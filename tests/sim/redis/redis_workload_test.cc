@@ -6,6 +6,7 @@
 #include <sstream>
 
 #include "apps/parley/campaign/plan_toml.h"
+#include "plugins/object/kv/pops.h"
 #include "tests/fixtures/simulated_deployment.h"
 #include "tests/support/repetitions.h"
 
@@ -20,16 +21,20 @@ Plan redis_plan() {
 }
 
 /// Stops at the first violation.
+CampaignReport run_on(const Simulator& simulator, const Plan& plan, std::uint64_t seeds) {
+  CampaignReport report;
+  for (std::uint64_t seed = plan.first_seed; report.runs < seeds && report.violations.empty();
+       ++seed) {
+    report.add(simulator.run(plan, seed));
+  }
+  return report;
+}
+
 CampaignReport run_seeds(const char* deployment, const Plan& plan, std::uint64_t seeds,
                          ServiceMutation mutation = ServiceMutation::None) {
   const SimulatedDeployment lab{
       deployment, {}, {.service_mutation = mutation, .properties = false}};
-  CampaignReport report;
-  for (std::uint64_t seed = plan.first_seed; report.runs < seeds && report.violations.empty();
-       ++seed) {
-    report.add(lab.simulator->run(plan, seed));
-  }
-  return report;
+  return run_on(*lab.simulator, plan, seeds);
 }
 
 std::string first_violation(const CampaignReport& report) {
@@ -110,6 +115,48 @@ TEST(RedisWorkloadTest, EverySeededBugIsFound) {
     EXPECT_TRUE(found.starts_with(check))
         << "mutant " << static_cast<int>(mutation) << ": " << found;
     std::cout << found << '\n';
+  }
+}
+
+Plan returned_jobs_plan() {
+  Plan plan = redis_plan();
+  plan.workloads.at(0).variant = "returned_jobs";
+  return plan;
+}
+
+TEST(RedisWorkloadTest, EveryJobIsDeliveredOrStaysQueuedInOrder) {
+  for (const auto& [deployment, seeds] : {std::pair{"kv_redis_store.toml", 40U},
+                                          {"kv_chain.toml", 10U},
+                                          {"kv_raft.toml", 4U},
+                                          {"byzantine/pbft.toml", 4U}}) {
+    const CampaignReport report =
+        run_seeds(deployment, returned_jobs_plan(), campaign_seeds(seeds));
+    EXPECT_EQ(first_violation(report), "") << deployment;
+    EXPECT_TRUE(std::ranges::any_of(report.checks, [](const CheckTally& check) {
+      return check.name == "redis_job_kept" && check.evaluations > 0;
+    })) << deployment;
+  }
+}
+
+TEST(RedisWorkloadTest, AJobThatReturnsNeverOrTwiceOrToTheWrongEndIsFound) {
+  const auto expect_found = [](const CampaignReport& report, const char* symptom) {
+    EXPECT_PRED_FORMAT2(::testing::IsSubstring, symptom, first_violation(report));
+    std::cout << first_violation(report) << '\n';
+  };
+  const Plan plan = returned_jobs_plan();
+  for (const char* deployment : {"kv_redis_store.toml", "byzantine/pbft.toml"})
+    expect_found(run_seeds(deployment, plan, 40, ServiceMutation::ReturnsNoJob), " is lost");
+  const SimulatedDeployment lab{"kv_redis_store.toml", {}, {.properties = false}};
+  const Tables& tables = lab.simulator->tables();
+  for (const auto& [mutation, symptom] : {std::pair{kv::ReturnMutation::RepeatsOnRetry, " times"},
+                                          {kv::ReturnMutation::UsesOtherEnd, "out of order"}}) {
+    Deployment deployment = tables.deployment;
+    std::map<std::string, ConfigValue, std::less<>> values;
+    values.emplace("return_mutation", static_cast<std::int64_t>(mutation));
+    deployment.objects.at(0).object.config = Config{values};
+    const auto mutant =
+        Simulator::make(deployment, *tables.catalogue, &sha256, lab.simulator->options());
+    expect_found(run_on(**mutant, plan, 400), symptom);
   }
 }
 

@@ -78,7 +78,8 @@ inline constexpr std::string_view constant[] = {
     "function list libraryname l* withcode", "script exists $sha", "parley.batch 2 object help",
     "parley.db 0 get k:1", "parley.exec 0 4 setbit string 7 1", "parley.exec 0 2 incr text",
     "parley.keyspace", "parley.lastid stream", "parley.revision", "parley.rewind",
-    "parley.tick get k:1", "parley.version k:1",
+    "parley.tick get k:1", "parley.version k:1", "parley.take n 1 0 lpop list 9",
+    "parley.return n 1",
     "parley.wait c 9 0 0 xreadgroup group busy c streams stream >", "parley.watch k:1",
     "parley.with 999 0 get k:1",
 };
@@ -146,7 +147,11 @@ class Store {
   CommandReply run(State& target, const CommandView& command, Meter& meter) {
     script::Preparation preparation{command, large_method_size_max, cache_, nullptr};
     Moment moment{.now_ms = 1, .agreed_stamp_ms = 1, .preparation = &preparation, .meter = meter};
+    // A newer command runs under the version that has introduced it.
+    const std::uint32_t version = target.cluster_version;
+    target.cluster_version = std::max(version, find_command(command.words[0])->since);
     CommandReply reply = run_command(target, moment, command.words);
+    target.cluster_version = version;
     meter = moment.meter;
     return reply;
   }

@@ -5,6 +5,8 @@
 #include <utility>
 #include <vector>
 
+#include "plugins/object/kv/returning.h"
+
 namespace parley::kv::lists {
 namespace {
 
@@ -47,6 +49,7 @@ CommandReply take(Call& call, std::string_view key, const List& list, End end,
           ? elements_reply(call, elements_of(call.meter, list.elements(), range, end == End::Right))
           : element_reply(call, list.elements().at(range.first)->key());
   if (!is_failure(reply) && range.count > 0) {
+    note_pop(call, key, end == End::Left ? Pops::Source::ListLeft : Pops::Source::ListRight, reply);
     call.keys.edit<List>(key, pop_event(end))->erase(range.first, range.count);
   }
   return reply;

@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "plugins/object/kv/returning.h"
 #include "plugins/object/kv/set/algebra.h"
 
 namespace parley::kv::sets {
@@ -133,8 +134,9 @@ CommandReply run_spop(Call& call) {
   CommandReply reply =
       has_count ? members_reply(call, members) : element_reply(call, members.front()->key());
   if (is_failure(reply)) return reply;
+  note_pop(call, call.words[1], Pops::Source::Set, reply);
   if (takes_all) {
-    call.keys.erase(call.words[1]);
+    call.keys.erase_emptied(call.words[1]);
     call.keys.notify(EventClass::Set, call.name, call.words[1]);
     call.keys.notify(EventClass::Generic, "del", call.words[1]);
   } else {

@@ -47,7 +47,7 @@ inline constexpr std::array commands = std::to_array<CommandSpec>({
      "Tests which members a set has.", 4},
     {"smove", 4, writes | takes_job | grows | fast, 1, 2, 1, run_smove, group,
      "Moves a member to another set.", 4},
-    {"spop", -2, writes | takes_job | fast, 1, 1, 1, run_spop, group,
+    {"spop", -2, writes | takes_job | returns_job | fast, 1, 1, 1, run_spop, group,
      "Removes and returns random members.", 4},
     {"srandmember", -2, reads, 1, 1, 1, run_srandmember, group, "Returns random members.", 4,
      "Reads of one state in the same millisecond make the same choice."},

@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "plugins/object/kv/numbers.h"
+#include "plugins/object/kv/returning.h"
 
 namespace parley::kv::sorted_sets {
 namespace {
@@ -99,6 +100,7 @@ CommandReply take_members(Call& call, std::string_view key, const SortedSet& set
   CommandReply reply =
       elements_reply(call, elements_of(call.meter, set.tree(), range, !lowest), Shown::KeyAndScore);
   if (!is_failure(reply) && range.count > 0) {
+    note_pop(call, key, Pops::Source::SortedSet, reply);
     call.keys.edit<SortedSet>(key, lowest ? "zpopmin" : "zpopmax")
         ->erase_ranks(range.first, range.count);
   }

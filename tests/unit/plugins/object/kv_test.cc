@@ -138,7 +138,7 @@ TEST_F(KeyValuesTest, AWatchNoticesAKeyWhosePartitionWasRemovedMeanwhile) {
 }
 
 TEST_F(KeyValuesTest, CommandTellsTheTable) {
-  object.set_cluster_version(version_with_waits);
+  object.set_cluster_version(version_with_returns);
   const auto all = std::get<CommandReply::Array>(call({"command"}).value);
   EXPECT_EQ(call({"command", "count"}), CommandReply{static_cast<std::int64_t>(all.size())});
   EXPECT_EQ(all.size(), command_table().size());
