@@ -71,10 +71,14 @@ CommandReply control_local_clients(const PortFacts& facts, SessionHost& host, co
   if (!caller.id && stays_local(facts.mutation, words[1])) return number_reply(0);
   if (equal_words(words[1], "KILL")) return kill_clients(facts, host, words, caller);
   if (equal_words(words[1], "UNBLOCK")) return unblock_client(host, words);
-  if (equal_words(words[1], "UNPAUSE")) return host.pause.end(), number_reply(0);
-  const CommandReply begun = host.pause.begin(words, host.steady_time());
+  if (equal_words(words[1], "UNPAUSE")) {
+    host.pause.end();
+  } else if (CommandReply begun = host.pause.begin(words, host.steady_time());
+             begun != ok_reply()) {
+    return begun;
+  }
   host.review_pause();
-  return error_in(begun).empty() ? number_reply(0) : begun;
+  return number_reply(0);
 }
 
 CommandReply control_reply(const Words& words, const CommandReply& own,

@@ -45,8 +45,7 @@ ClientServices::ClientServices(ObjectService& service, PortFacts facts)
         armed_for_.reset();
         review();
       })),
-      health_timer_(service.driver().make_timer([this] { check_health(); })),
-      pause_timer_(service.driver().make_timer([this] { pause.end(); })) {}
+      health_timer_(service.driver().make_timer([this] { check_health(); })) {}
 
 std::shared_ptr<ClientLink> ClientServices::find(std::uint64_t client) const {
   const auto found = connections_.find(client);
@@ -136,11 +135,6 @@ bool ClientServices::answer_after_changes(std::uint64_t client, ByteView result)
     if (const std::shared_ptr<ClientLink> connection = find(client)) connection->take_answer(kept);
   });
   return true;
-}
-
-void ClientServices::review_pause() {
-  if (const std::optional<Duration> end = pause.ends_at())
-    pause_timer_->start_after(*end - steady_time());
 }
 
 void ClientServices::watch_replica() {
@@ -408,7 +402,7 @@ void ClientServices::release_clients(const std::string& why) {
 
 void ClientServices::stop_services() {
   stopping_ = true;
-  pause.end();
+  pause.refuse_waiting();
   check_health();
 }
 

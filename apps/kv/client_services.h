@@ -16,6 +16,7 @@
 #include "apps/kv/expiry_sweeper.h"
 #include "apps/kv/job_returns.h"
 #include "apps/kv/node_events.h"
+#include "apps/kv/pause_keeper.h"
 #include "apps/kv/session_host.h"
 #include "apps/kv/subscriber_census.h"
 #include "apps/kv/tracking/replica_barrier.h"
@@ -57,7 +58,14 @@ class ClientServices : public SessionHost {
   Session* find_session(std::uint64_t client) override;
   void on_unasked_output(std::uint64_t client) override;
   bool answer_after_changes(std::uint64_t client, ByteView result) override;
-  void review_pause() override;
+  void review_pause() override { pause_keeper_.on_command(); }
+  void on_request(Duration now) override { pause_keeper_.on_request(now); }
+  void await_pause_lease(Duration received_at, const Ask::Done& done) override {
+    pause_keeper_.await_lease(received_at, done);
+  }
+  void enforce_pause(const Words& command, const Ask::Done& done) override {
+    pause_keeper_.enforce(command, done);
+  }
   bool counts_across_nodes() override { return census_.is_active(); }
   void report_subscriptions(const Ask::Done& done) override { census_.report(done); }
 
@@ -115,7 +123,8 @@ class ClientServices : public SessionHost {
   SubscriberCensus census_{service_, facts_, subscriptions};
   ReplicaBarrier barrier_{service_, facts_, *this};
   ExpirySweeper sweeper_{service_, facts_};
-  JobReturns returns_{service_, facts_, pause};
+  JobReturns returns_{service_, facts_, *this};
+  PauseKeeper pause_keeper_{service_, facts_, *this};
   Duration tracking_renewed_at_{};
   NodeEvents events_;
   std::shared_ptr<const void> instance_use_;
@@ -136,7 +145,6 @@ class ClientServices : public SessionHost {
   std::unique_ptr<ServiceDriver::Timer> handover_timer_;
   std::unique_ptr<ServiceDriver::Timer> deadline_timer_;
   std::unique_ptr<ServiceDriver::Timer> health_timer_;
-  std::unique_ptr<ServiceDriver::Timer> pause_timer_;
 };
 
 }  // namespace parley::resp

@@ -96,6 +96,9 @@ std::vector<ConfigEntry> config_entries(const PortFacts& facts, SessionHost& hos
       {"timeout", std::to_string(facts.idle_timeout / 1s),
        "set [resp] idle_timeout in the deployment"},
       {"tracking-table-max-keys", {}, {}, &host.tracker.keys_max, 0}};
+  // In cluster mode it stays absent. Tools that find "yes" would stop using databases above 0.
+  if (facts.is_standalone)
+    all.push_back({"cluster-enabled", "no", "set [resp] mode in the deployment"});
   for (const EncodingHint& hint : encoding_hints) {
     std::int64_t& kept = host.encoding_hints.try_emplace(hint.name, hint.initial).first->second;
     all.push_back({std::string{hint.name}, {}, {}, &kept});

@@ -48,6 +48,8 @@ Words Consultation::store_query(const PortFacts& facts, SessionHost& host) const
     query.front() = "PARLEY.PUBSUB";
     return query;
   }
+  if (Words pause = ClientPause::store_command(words); !pause.empty())
+    return facts.logs_pauses() ? pause : Words{};
   if (id != Id::Client || words.size() < 3) return {};
   if (equal_words(words[1], "TRACKING") && equal_words(words[2], "ON")) return {"PARLEY.TRACK"};
   if (!equal_words(words[1], "KILL") && !equal_words(words[1], "LIST")) return {};
@@ -80,6 +82,11 @@ std::optional<Ask> Consultation::ask_peers(const PortFacts& facts, SessionHost& 
   if (std::exchange(stage, Stage::Peers) == Stage::Peers || (!counts && !lists && !controls) ||
       !host.has_peers())
     return std::nullopt;
+  if (has_stored_pause()) {
+    if (stored != ok_reply()) return std::nullopt;
+    return Ask::of_node(
+        [&host, pause = words](const Ask::Done& done) { host.enforce_pause(pause, done); });
+  }
   const Duration timeout = counts  ? info_wait_max
                            : lists ? client_list_wait_max
                                    : client_control_wait_max;
@@ -89,6 +96,10 @@ std::optional<Ask> Consultation::ask_peers(const PortFacts& facts, SessionHost& 
 
 bool Consultation::names_known_user() const {
   return stored && !items_in(*stored).empty();
+}
+
+bool Consultation::has_stored_pause() const {
+  return stored && !ClientPause::store_command(words).empty();
 }
 
 bool Consultation::tolerates_failure() const {

@@ -31,6 +31,8 @@ struct Consultation {
   std::optional<Ask> ask_peers(const PortFacts& facts, SessionHost& host);
   /// Whether the store has the user that a filter of clients names.
   bool names_known_user() const;
+  /// Whether `stored` is the store's reply to a CLIENT PAUSE or UNPAUSE.
+  bool has_stored_pause() const;
   /// Whether the command is answered even if its call fails.
   bool tolerates_failure() const;
   void take_stored(CommandReply reply);

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The commands with which clients find a healthy node: SENTINEL, CLUSTER, ROLE and WAIT. Every
-// node acts as a Sentinel, and as a node of a cluster with one shard. It directs clients to the
-// leader, although all nodes accept all commands. A node that is not ready names no master. Pure.
+// node acts as a Sentinel, and in cluster mode also as a node of a cluster with one shard. It
+// directs clients to the leader, although all nodes accept all commands. A node that is not ready
+// names no master. Pure.
 #pragma once
 
 #include <optional>
@@ -66,6 +67,10 @@ std::uint64_t cluster_slot_of(std::string_view key);
 // Precondition: the words have the command's arity.
 CommandReply answer_sentinel(const ClusterView& view, const Words& words);
 CommandReply answer_cluster(const ClusterView& view, const Words& words);
+/// CLUSTER as a standalone server answers it.
+CommandReply answer_cluster_disabled(const Words& words, bool like_valkey);
+/// The error of a standalone server. Client libraries compare its text.
+CommandReply cluster_support_disabled();
 CommandReply answer_role(const ClusterView& view);
 CommandReply answer_wait(const ClusterView& view, const Words& words);
 CommandReply answer_waitaof(const ClusterView& view, const Words& words);

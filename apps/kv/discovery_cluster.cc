@@ -142,6 +142,21 @@ std::uint64_t cluster_slot_of(std::string_view key) {
   return crc % cluster_slots_count;
 }
 
+CommandReply cluster_support_disabled() {
+  return failure("ERR This instance has cluster support disabled");
+}
+
+CommandReply answer_cluster_disabled(const Words& words, bool like_valkey) {
+  // A server checks the number of arguments first. It knows more subcommands than this port.
+  const bool is_known = std::ranges::any_of(
+      cluster_commands, [&](const Subcommand& each) { return equal_words(each.name, words[1]); });
+  if (auto refusal = is_known ? check_subcommand(words, cluster_commands) : std::nullopt)
+    return *std::move(refusal);
+  if (like_valkey && equal_words(words[1], "KEYSLOT"))
+    return number_reply(cluster_slot_of(words[2]));
+  return cluster_support_disabled();
+}
+
 CommandReply answer_cluster(const ClusterView& view, const Words& words) {
   if (auto refusal = check_subcommand(words, cluster_commands)) return *std::move(refusal);
   const auto is = [&](std::string_view name) { return equal_words(words[1], name); };

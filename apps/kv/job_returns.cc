@@ -56,7 +56,9 @@ void JobReturns::send_after(Duration delay) {
 
 void JobReturns::send() {
   // A migration relies on CLIENT PAUSE to keep the data unchanged.
-  if (pause_.ends_at()) return send_after(return_retry_pause);
+  const Duration now = host_.steady_time();
+  host_.on_request(now);
+  if (host_.pause.ends_at() || !host_.pause.is_known_at(now)) return send_after(return_retry_pause);
   const std::size_t count = std::min(due_.size(), calls_per_return_max);
   Words words{"PARLEY.RETURN", std::to_string(facts_.life)};
   for (std::size_t i = 0; i < count; ++i) words.push_back(std::to_string(due_[i]));

@@ -22,8 +22,8 @@ class JobReturns {
   static constexpr std::size_t prefix_size_max = 80;
 
   /// It must live as long as the service's driver runs tasks, and the references outlive it.
-  JobReturns(ObjectService& service, const PortFacts& facts, const ClientPause& pause)
-      : service_(service), facts_(facts), pause_(pause) {}
+  JobReturns(ObjectService& service, const PortFacts& facts, SessionHost& host)
+      : service_(service), facts_(facts), host_(host) {}
 
   /// Whether the store can remember pops.
   bool is_available();
@@ -47,7 +47,7 @@ class JobReturns {
 
   ObjectService& service_;
   const PortFacts& facts_;
-  const ClientPause& pause_;
+  SessionHost& host_;
   std::uint64_t last_call_ = 0;
   std::set<std::uint64_t> open_;
   std::deque<std::uint64_t> due_;  ///< Unless it is empty, a return is in flight or scheduled.

@@ -189,25 +189,30 @@ Lines clients_lines(const PortFacts& facts, SessionHost& host,
       .add("node_connections", count_in(own, 0));
 }
 
+Lines server_lines(const PortFacts& facts, const PortStatus& now) {
+  constexpr std::uint64_t day = 86'400;
+  return Lines{}
+      .add("redis_version", redis_version_of(facts))
+      .add_if(facts.like_valkey, Lines{}
+                                     .add("server_name", "valkey")
+                                     .add("valkey_version", valkey::version)
+                                     .add("redis_git_sha1", "00000000"))
+      .add("redis_mode", "standalone")
+      .add_if(facts.like_valkey && facts.is_standalone, Lines{}.add("server_mode", "standalone"))
+      .add("parley_version", facts.version)
+      .add("arch_bits", std::uint64_t{64})
+      .add("process_id", now.process)
+      .add("tcp_port", facts.address.substr(facts.address.rfind(':') + 1))
+      .add("uptime_in_seconds", now.uptime_seconds)
+      .add("uptime_in_days", now.uptime_seconds / day);
+}
+
 Sections sections_of(const PortFacts& facts, SessionHost& host, const CommandReply& keyspace,
                      const CommandReply& peers) {
   const PortStatus now = host.status();
-  constexpr std::uint64_t day = 86'400;
   const std::uint64_t used = now.object.memory_used.value_or(now.memory_bytes);
   return {
-      {"Server", Lines{}
-                     .add("redis_version", redis_version_of(facts))
-                     .add_if(facts.like_valkey, Lines{}
-                                                    .add("server_name", "valkey")
-                                                    .add("valkey_version", valkey::version)
-                                                    .add("redis_git_sha1", "00000000"))
-                     .add("redis_mode", "standalone")
-                     .add("parley_version", facts.version)
-                     .add("arch_bits", std::uint64_t{64})
-                     .add("process_id", now.process)
-                     .add("tcp_port", facts.address.substr(facts.address.rfind(':') + 1))
-                     .add("uptime_in_seconds", now.uptime_seconds)
-                     .add("uptime_in_days", now.uptime_seconds / day)},
+      {"Server", server_lines(facts, now)},
       {"Clients", clients_lines(facts, host, items_in(peers))},
       {"Memory", Lines{}
                      .add("used_memory", used)
@@ -242,7 +247,8 @@ Sections sections_of(const PortFacts& facts, SessionHost& host, const CommandRep
       {"Commandstats", command_lines(facts, host.statistics)},
       {"Errorstats", error_lines(host.statistics)},
       // redis-py does not ask for CLUSTER SLOTS without this.
-      {"Cluster", Lines{}.add("cluster_enabled", std::uint64_t{facts.has_object()})},
+      {"Cluster",
+       Lines{}.add("cluster_enabled", std::uint64_t{facts.has_object() && !facts.is_standalone})},
       {"Keyspace", keyspace_lines(keyspace, facts.like_valkey ? host.valkey_replica() : nullptr)},
       {"Parley", Lines{}
                      .add("node", facts.node)

@@ -18,12 +18,15 @@ constexpr OwnCommand table[] = {
      "Users are replicated and durable, and there is no ACL file. The default user cannot be "
      "changed.",
      8},
+    {Own::Asking, "asking", 1, false, true, "Follows a redirection of Redis Cluster.",
+     "It changes nothing, because every node accepts every command."},
     {Own::Auth, "auth", -2, true, false, "Authenticates the connection.",
      "It is refused inside MULTI."},
     {Own::Client, "client", -2, false, true, "Names and lists connections.",
      "LIST, KILL, UNBLOCK and PAUSE cover the connections of all nodes."},
     {Own::Cluster, "cluster", -2, false, true, "Describes the nodes as a cluster.",
-     "One shard has all slots, and no command is redirected. Nothing can be reconfigured."},
+     "One shard has all slots, and no command is redirected. Nothing can be reconfigured. In "
+     "standalone mode it is refused, as in Redis."},
     {Own::Command, "command", -1, false, true, "Describes commands.", nullptr, 8},
     {Own::CommandLog, "commandlog", -2, false, true,
      "Lists the slow and the large commands of the node.",

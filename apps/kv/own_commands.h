@@ -44,6 +44,7 @@ enum class OwnCommandId : std::uint8_t {
   Sentinel,
   Cluster,
   ReadMode,
+  Asking,
   Role,
   Wait,
   WaitForSync,

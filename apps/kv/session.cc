@@ -51,6 +51,8 @@ void Session::receive(ByteView bytes) {
   if (data_.empty() && !held_ && parser_.held() == 0 && pipeline_.on_drained(false))
     closing_ = true;
   if (!closing_) parser_.receive(bytes);
+  received_at_ = host_.steady_time();
+  host_.on_request(received_at_);
 }
 
 std::size_t Session::output_bytes() const {
@@ -156,12 +158,7 @@ std::optional<Ask> Session::next_ask() {
 
 /// What the held command has to wait for.
 std::optional<Ask> Session::ask_before_held() {
-  if (is_paused(*held_)) {
-    asked_ = Paused{};
-    return Ask::of_node([&pause = host_.pause, client = id_](Ask::Done done) {
-      pause.wait(client, std::move(done));
-    });
-  }
+  if (is_paused(*held_)) return ask_paused(*held_);
   if (held_->version > 0) return ask_version();
   if (!held_->reads_user || held_->refusal) return std::nullopt;
   asked_ = ReadingUser{};
@@ -180,7 +177,8 @@ bool Session::take_request() {
     command.is_for_script_cache = equal_words(words.front(), "SCRIPT");
     resolved = host_.scripts.resolve(facts_.object, words);
   }
-  if (!resolved && defers(command) && data_.has_room() && !host_.pause.ends_at())
+  if (!resolved && defers(command) && data_.has_room() && !host_.pause.ends_at() &&
+      host_.pause.is_known_at(received_at_))
     return defer(words, command.info), true;
   command.words = resolved ? *std::move(resolved) : Words(words.begin(), words.end());
   held_ = std::move(command);

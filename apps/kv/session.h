@@ -110,7 +110,9 @@ class Session {
   struct Data {};
   struct AwaitingVersion {};
   struct ReadingUser {};
-  struct Paused {};
+  struct Paused {
+    bool awaits_lease;  ///< Otherwise it waits for the end of the pause.
+  };
   struct Versions {
     Words keys;
   };
@@ -185,7 +187,6 @@ class Session {
   bool uses_branch() const;
   bool tolerates_failure() const;
   std::optional<Ask> ask_before_held();
-  void on_answer(Paused&, const std::optional<ByteView>&) {}
   void leave_services();
   bool stop_pipeline();
   bool take_request();
@@ -284,6 +285,10 @@ class Session {
   CommandReply client_list(const Consultation& asked);
   CommandReply control_clients(const Consultation& asked);
   bool is_paused(const Judged& command) const;
+  bool is_covered_by_pause(const Judged& command) const;
+  bool reaches_store(const Judged& command) const;
+  Ask ask_paused(const Judged& command);
+  void on_answer(Paused& asked, const std::optional<ByteView>& value);
   void show_to_monitors(std::span<const std::string> words);
 
   // Consultations, INFO and the timing of commands, in session_info.cc.
@@ -307,6 +312,8 @@ class Session {
   void check_version(Judged& command, WordViews words);
   Ask ask_version();
   void on_answer(AwaitingVersion&, const std::optional<ByteView>& value);
+  void refuse_held(const std::optional<ByteView>& value);
+  void refuse_held(ErrorKind kind, std::string text);
 
   // Commands that call the object in their own way, in session_calls.cc.
   void watch(Words words);
@@ -365,7 +372,8 @@ class Session {
   bool closing_ = false;
   bool pauses_ = false;
   std::optional<Timed> timed_;
-  Duration began_at_{};  ///< Of that command, or of the call of the queue.
+  Duration received_at_{};  ///< Of the client's latest bytes.
+  Duration began_at_{};     ///< Of that command, or of the call of the queue.
   bool subscribed_ = false;
   bool takes_end_mark_ = false;   ///< REPLCONF capa eof.
   bool wants_only_file_ = false;  ///< REPLCONF rdb-only 1.

@@ -64,10 +64,16 @@ CommandReply Session::client_list(const Consultation& asked) {
                       {id_, asked.names_known_user()});
 }
 
-/// CLIENT UNPAUSE always runs, so that a pause can be ended.
+/// Whether the command waits for the end of a pause, or until the node knows if there is one.
 bool Session::is_paused(const Judged& command) const {
-  if (!host_.pause.ends_at() || command.refusal || !authenticated_ || pipeline_.refuses_calls())
-    return false;
+  if (command.refusal || !authenticated_ || pipeline_.refuses_calls()) return false;
+  return is_covered_by_pause(command) ||
+         (!host_.pause.is_known_at(received_at_) && reaches_store(command));
+}
+
+/// CLIENT UNPAUSE always runs, so that a pause can be ended.
+bool Session::is_covered_by_pause(const Judged& command) const {
+  if (!host_.pause.ends_at()) return false;
   const bool holds_reads = host_.pause.holds_reads();
   const Object& store = host_.replica() == nullptr ? facts_.object : *host_.replica();
   if (command.own == nullptr)
@@ -81,6 +87,46 @@ bool Session::is_paused(const Judged& command) const {
   });
 }
 
+/// Whether the command reads or writes the store's keys. The others must work without a quorum,
+/// because clients find a healthy node with them.
+bool Session::reaches_store(const Judged& command) const {
+  using Id = OwnCommandId;
+  if (transaction_.is_open()) {
+    return command.own != nullptr && command.own->id == Id::Exec && !transaction_.spoiled() &&
+           !std::ranges::all_of(transaction_.items(), &Transaction::Item::own);
+  }
+  if (command.own == nullptr) return true;
+  const Id id = command.own->id;
+  const Words& words = command.words;
+  if (id == Id::Call && words.size() > 1) {
+    const std::size_t at = called_name_at(words[1]);
+    return at < words.size() && words[at] == facts_.object_name;
+  }
+  if (id == Id::Pull || id == Id::Push)
+    return used_ == nullptr || used_->name == facts_.object_name;
+  return id == Id::Sync;
+}
+
+Ask Session::ask_paused(const Judged& command) {
+  const bool is_covered = is_covered_by_pause(command);
+  asked_ = Paused{.awaits_lease = !is_covered};
+  if (is_covered) {
+    return Ask::of_node([&pause = host_.pause, client = id_](Ask::Done done) {
+      pause.wait(client, std::move(done));
+    });
+  }
+  return Ask::of_node([&host = host_, received_at = received_at_](const Ask::Done& done) {
+    host.await_pause_lease(received_at, done);
+  });
+}
+
+/// After a success, the held command is checked again.
+void Session::on_answer(Paused& asked, const std::optional<ByteView>& value) {
+  // The pause may have been lengthened since the command arrived, so it needs a present lease.
+  if (!asked.awaits_lease) received_at_ = host_.steady_time();
+  if (!value_if(CallResultKind::Ok, value)) refuse_held(value);
+}
+
 void Session::show_to_monitors(std::span<const std::string> words) {
   if (!host_.monitor.empty() && !host_.monitor.has(id_))
     host_.monitor.show(host_, database_, peer_, words);
@@ -88,6 +134,7 @@ void Session::show_to_monitors(std::span<const std::string> words) {
 
 CommandReply Session::control_clients(const Consultation& asked) {
   const Words& words = asked.words;
+  if (asked.has_stored_pause() && asked.stored != ok_reply()) return asked.stored.value();
   ControlCaller caller{id_, asked.names_known_user()};
   const CommandReply own = control_local_clients(facts_, host_, words, caller);
   if (caller.is_killed) closing_ = true;

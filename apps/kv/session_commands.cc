@@ -72,7 +72,10 @@ CommandReply Session::answer_own(const Consultation& asked) {
     case Id::Sentinel:
       return answer_sentinel(host_.cluster_view(), words);
     case Id::Cluster:
-      return answer_cluster(host_.cluster_view(), words);
+      return facts_.is_standalone ? answer_cluster_disabled(words, facts_.like_valkey)
+                                  : answer_cluster(host_.cluster_view(), words);
+    case Id::Asking:
+      return facts_.is_standalone ? cluster_support_disabled() : ok_reply();
     case Id::Role:
       return answer_role(host_.cluster_view());
     case Id::Wait:
@@ -80,6 +83,7 @@ CommandReply Session::answer_own(const Consultation& asked) {
     case Id::WaitForSync:
       return answer_waitaof(host_.cluster_view(), words);
     case Id::ReadMode:
+      if (facts_.is_standalone && !facts_.like_valkey) return cluster_support_disabled();
       is_read_only_ = equal_words(words[0], "READONLY");
       return ok_reply();
     case Id::Status:

@@ -111,24 +111,35 @@ void Session::on_answer(AwaitingVersion& /*asked*/, const std::optional<ByteView
   const std::uint32_t version = std::exchange(command.version, 0);
   if (value_if(CallResultKind::Ok, value)) return;
   const std::optional<ByteView> why = value_if(CallResultKind::NotSupported, value);
+  if (!why) return refuse_held(value);
   // The object or the backend then refuses what is too large for it, and names its limit.
-  if (why && command.runs_anyway) return;
-  // A transaction must not stay open after an EXEC that has failed.
-  if (command.own != nullptr && command.own->id == OwnCommandId::Exec) transaction_.end();
-  if (why) {
-    const std::string name = command.own != nullptr && command.own->id == OwnCommandId::Select
-                                 ? "a database other than 0"
-                                 : "'" + lower_case(command.words.front()) + "'";
-    command.refusal = failure("ERR " + name + " needs cluster version " + std::to_string(version) +
-                              ", but " + std::string{text_of(*why)});
-  } else {
-    const ByteView reason =
-        value_if(CallResultKind::NotApplied, value).value_or(view_of("no quorum"));
-    command.refusal = failure("CLUSTERDOWN " + std::string{text_of(reason)} + ", not applied");
-  }
-  command.refusal = adapt_cluster_error(command.words, *std::move(command.refusal));
-  command.refusal_kind = why ? ErrorKind::NotSupported : ErrorKind::NotApplied;
+  if (command.runs_anyway) return;
+  const std::string name = command.own != nullptr && command.own->id == OwnCommandId::Select
+                               ? "a database other than 0"
+                               : "'" + lower_case(command.words.front()) + "'";
+  refuse_held(ErrorKind::NotSupported, "ERR " + name + " needs cluster version " +
+                                           std::to_string(version) + ", but " +
+                                           std::string{text_of(*why)});
+}
+
+/// The call that the held command waited for has failed.
+void Session::refuse_held(const std::optional<ByteView>& value) {
+  const ByteView reason =
+      value_if(CallResultKind::NotApplied, value).value_or(view_of("no quorum"));
+  refuse_held(ErrorKind::NotApplied,
+              "CLUSTERDOWN " + std::string{text_of(reason)} + ", not applied");
+}
+
+void Session::refuse_held(ErrorKind kind, std::string text) {
+  Judged& command = held_.value();
+  const auto is = [&](OwnCommandId id) { return command.own != nullptr && command.own->id == id; };
+  // A transaction must not stay open after an EXEC that has failed, nor run without its WATCH.
+  if (is(OwnCommandId::Exec)) transaction_.end();
+  if (is(OwnCommandId::Watch)) transaction_.fail_watch();
+  command.refusal = adapt_cluster_error(command.words, failure(std::move(text)));
+  command.refusal_kind = kind;
   command.own = nullptr;
+  command.version = 0;
 }
 
 }  // namespace parley::resp

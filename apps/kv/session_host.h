@@ -71,7 +71,10 @@ struct PortFacts {
   Capabilities capabilities{backend, PARLEY_GUARANTEE_LOG};
   bool ordered_pipelines = true;
   bool closes_on_outage = false;
-  bool like_valkey = false;  ///< `compatibility` is "valkey-9".
+  bool like_valkey = false;    ///< `compatibility` is "valkey-9".
+  bool is_standalone = false;  ///< `mode` is "standalone".
+  /// False only in simulated plans whose recorded seeds must not change.
+  bool may_log_pauses = true;
   /// An object other than kv may have both commands, and yet refuse one inside the other.
   bool batches_transactions = runs_exec_in_batch(commands);
 
@@ -82,6 +85,7 @@ struct PortFacts {
     return commands.find("parley.users") != nullptr && capabilities.has(Capability::Log) &&
            capabilities.has(Capability::WholeState);
   }
+  bool logs_pauses() const { return may_log_pauses && has_shared_state(); }
 };
 
 /// The method as invoke takes it.
@@ -190,8 +194,12 @@ class SessionHost {
   /// Passes the result to ClientLink::take_answer once `tracker` knows of every change that it may
   /// reflect. Returns false if it does already.
   virtual bool answer_after_changes(std::uint64_t /*client*/, ByteView /*result*/) { return false; }
-  /// To be called after `pause` has begun.
+  /// To be called after a command has begun or ended `pause`.
   virtual void review_pause() {}
+  // These are as on_request, await_lease and enforce of PauseKeeper.
+  virtual void on_request(Duration /*now*/) {}
+  virtual void await_pause_lease(Duration /*received_at*/, const Ask::Done& /*done*/) {}
+  virtual void enforce_pause(const Words& /*command*/, const Ask::Done& /*done*/) {}
   virtual std::optional<std::uint64_t> draw_secret() { return std::nullopt; }
 
   /// Whether the store counts the subscribers of all nodes.

@@ -33,6 +33,7 @@ struct RespSettings {
   bool closes_on_outage = false;
   bool like_valkey = false;  ///< `compatibility` is "valkey-9".
   bool all_primaries = false;
+  bool is_standalone = false;  ///< `mode` is "standalone".
   /// From the cluster's revision. If it is set, `auth_file` is not read.
   std::string password_verifier{};
 };

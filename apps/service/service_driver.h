@@ -88,6 +88,8 @@ enum class ServiceMutation : std::uint8_t {
   KillStaysLocal,
   UnblockStaysLocal,
   PauseStaysLocal,
+  PauseIgnoresLeases,
+  StartsUnpaused,
   RecoversLongestLog,  ///< `parley recover` ignores ballots. A test of that command finds it.
   AnyReplicaVetoes,
   FeedSkipsEvents,

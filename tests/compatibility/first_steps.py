@@ -90,12 +90,33 @@ class FirstStepsTest(unittest.TestCase):
         wait_until("the others serve", lambda: ask(port, "GET greeting") == "hello")
         self.stop()
         self.parley("status", status=69)
-        for option in (["--nodes", "5"], ["--backend", "chain"], ["--port", "1"]):
+        for option in (["--nodes", "5"], ["--backend", "chain"], ["--port", "1"],
+                       ["--mode", "standalone"]):
             self.assertIn(f"differs from {option[0]}", self.parley("start", *option, status=78))
         self.assertEqual(ask(self.start("--nodes", "3"), "GET greeting"), "hello")
         self.stop()
         self.file.unlink()
         self.assertIn("holds a store", self.parley("start", status=78))
+
+    def test_the_mode_is_chosen_at_the_start_and_changed_by_an_apply(self) -> None:
+        port = self.start("--mode", "standalone")
+        self.assertEqual(ask(port, "CLUSTER SLOTS"),
+                         "-ERR This instance has cluster support disabled")
+        self.assertEqual(ask(port, "SENTINEL GET-MASTER-ADDR-BY-NAME parley"), [HOST, str(port)])
+        text = self.file.read_text()
+        self.file.write_text(text.replace('"valkey-9"', '"valkey-9-cluster"'))
+        self.assertIn("is for Cluster clients", self.parley("config", "check", status=78))
+        self.file.write_text(text.replace('mode = "standalone"', 'mode = "cluster"'))
+        self.parley("apply")
+        self.assertIn("cluster_enabled:1", str(ask(port, "INFO cluster")))
+
+    def test_the_mode_reaches_the_bundle_of_a_node_that_is_added_later(self) -> None:
+        self.parley("init", ".", "--hosts", "db1,db2,db3", "--mode", "standalone")
+        self.parley("grow", "--hosts", "db4")
+        with tarfile.open(self.folder / "bundles/r4.tar") as bundle:
+            file = bundle.extractfile("parley.toml")
+            assert file is not None
+            self.assertIn(b'\nmode = "standalone"\n', file.read())
 
     def test_a_store_is_not_founded_beside_the_data_of_an_unlisted_node(self) -> None:
         self.start()

@@ -127,6 +127,23 @@ def clients_of_other_nodes_are_controlled(servers: Servers) -> None:
         expect([each.read_to_end() for each in clients], [0] * 3)
 
 
+def a_node_that_returns_obeys_the_pause(servers: Servers) -> None:
+    leader, one, other = leader_and_followers(servers)
+
+    def held_write(port: int) -> Client:
+        client = Client(port, "SET paused 2")
+        wait_until("the write is held", lambda: "blocked_clients:1" in str(ask(port, "INFO")))
+        return client
+
+    with servers.killed(servers.ports.index(one)):
+        expect(ask(other, "CLIENT PAUSE 600000 WRITE"), "OK")
+    writer = held_write(one)
+    with servers.killed(servers.ports.index(other)):
+        expect(ask(one, "GET paused"), "1")
+        expect([ask(leader, "CLIENT UNPAUSE"), writer.read()], ["OK", "OK"])
+    expect(ask(other, "GET paused"), "2")
+
+
 def expiries_and_changes_are_announced(servers: Servers) -> None:
     leader, one, other = leader_and_followers(servers)
     expect(ask(leader, "CONFIG SET notify-keyspace-events Ex"), "OK")
@@ -232,14 +249,14 @@ def a_node_without_a_quorum_releases_its_clients(servers: Servers) -> None:
     expect("s_down" in str(as_map(ask(port, "SENTINEL MASTER kv"))["flags"]), True)
     expect(str(ask(port, "CLUSTER SLOTS")).split()[0], "-CLUSTERDOWN")
     expect("role:master" in str(ask(port, "INFO")), False)
-    expect("not confirmed" in str(ask(port, "CLIENT UNPAUSE")), True)
+    expect("not confirmed" in str(ask(port, KILL_NOBODY)), True)
 
 
 def a_node_that_knows_no_cluster_version_confirms_no_pause(build: Path) -> None:
-    with contextlib.closing(Parley(build)) as cluster:
+    with contextlib.closing(Parley(build).with_resp('request_timeout = "500ms"')) as cluster:
         cluster.processes[0] = subprocess.Popen(cluster.command(0))
         wait_until("r0 listens", lambda: ask(cluster.ports[0], "ECHO up") == "up")
-        expect("by r1, r2;" in str(ask(cluster.ports[0], "CLIENT PAUSE 0")), True)
+        expect(str(ask(cluster.ports[0], "CLIENT PAUSE 0")).split()[0], "-CLUSTERDOWN")
 
 
 def a_node_that_only_seemed_stopped_closes_its_connections(build: Path) -> None:
@@ -279,7 +296,6 @@ def the_compatibility_changes_node_by_node(build: Path) -> None:
         write(older)
         with servers.killed(2):
             wait_until("r2 counts as stopped", lambda: ask(older, KILL_NOBODY) == "0")
-            expect("by r2;" in str(ask(older, "CLIENT PAUSE 0")), True)
             # A node whose host still accepts connections may have clients.
             address = tomllib.loads(text)["principals"]["r2"]["address"]
             with socket.create_server((HOST, int(address.rpartition(":")[2]))):
@@ -295,6 +311,7 @@ CHECKS = [
     a_parked_client_can_be_released,
     all_nodes_count_all_clients,
     clients_of_other_nodes_are_controlled,
+    a_node_that_returns_obeys_the_pause,
     expiries_and_changes_are_announced,
     a_user_has_the_same_rules_everywhere,
     a_slow_subscriber_is_disconnected,

@@ -130,7 +130,7 @@ authentication = [{{ from = "*", mechanisms = ["hmac_sha256"] }}]
         wait_until("the ADO has its value", lambda: ask(port, "PARLEY.CALL ado get k") == "v")
 
     def check_client_control(self, index: int) -> None:
-        """Once all members are upgraded, a pause names the stopped nodes, and no others."""
+        """Once all members are upgraded, a pause may name the stopped nodes, but no others."""
         is_upgraded = all(self.builds[member] == self.builds[index] for member in MEMBERS)
         stopped = ", ".join(f"r{i}" for i in range(len(self.ports)) if i not in self.processes)
         for command in ("KILL TYPE pubsub", "KILL ID 999999999", "PAUSE 0", "UNPAUSE"):

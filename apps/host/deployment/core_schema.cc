@@ -304,6 +304,9 @@ constexpr parley_field resp_fields[] = {
     {"compatibility", type_choice, 0, "redis-7", 0, 0,
      "The server whose replies and identity clients get, where Redis 7.0 and Valkey 9 differ. "
      "valkey-9-cluster also announces every member as a primary."},
+    {"mode", type_choice, 0, "cluster", 0, 0,
+     "Whether a port presents itself as a node of a Redis Cluster or as a standalone server. "
+     "Choose standalone unless clients need the Cluster protocol. Sentinel works in both modes."},
     {"clients_max", PARLEY_FIELD_INT, 0, "10000", 1, 1'000'000,
      "Maximum number of client connections per node."},
     {"bulk_max", PARLEY_FIELD_SIZE, 0, "64MiB", 1024, std::int64_t{64} << 20,
@@ -382,6 +385,7 @@ constexpr std::string_view log_levels[] = {"trace", "debug", "info", "warn", "er
 constexpr std::string_view log_formats[] = {"text", "json"};
 constexpr std::string_view founding_rules[] = {"all", "majority", "never"};
 constexpr std::string_view outage_responses[] = {"error", "close"};
+constexpr std::string_view port_modes[] = {"cluster", "standalone"};
 constexpr std::string_view compatible_servers[] = {"redis-7", "valkey-9", "valkey-9-cluster"};
 
 }  // namespace
@@ -423,6 +427,7 @@ std::span<const std::string_view> choices_of(std::string_view key) {
   if (key == "founding") return founding_rules;
   if (key == "format") return log_formats;
   if (key == "on_outage") return outage_responses;
+  if (key == "mode") return port_modes;
   if (key == "compatibility") return compatible_servers;
   PARLEY_ASSERT(key == "level");
   return log_levels;

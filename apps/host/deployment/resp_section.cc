@@ -24,6 +24,7 @@ void read_keys(TableReader& table, RespSettings& resp) {
   resp.closes_on_outage = table.text("on_outage") == "close";
   resp.like_valkey = table.text("compatibility").starts_with("valkey-9");
   resp.all_primaries = table.text("compatibility") == "valkey-9-cluster";
+  resp.is_standalone = table.text("mode") == "standalone";
   resp.auth_file = table.text("auth_file");
   resp.tls_certificate_file = table.text("tls_certificate_file");
   resp.tls_key_file = table.text("tls_key_file");
@@ -43,6 +44,15 @@ void check_tls(Reading& reading, TableReader& table) {
       .error(codes::missing_key, (key == nullptr ? certificate : key)->value.span,
              "TLS needs both a certificate and its key; missing key: " + missing)
       .suggest(missing + " = \"FILE.pem\"");
+}
+
+void check_port_mode(Reading& reading, TableReader& table, const RespSettings& resp) {
+  if (!resp.is_standalone || !resp.all_primaries) return;
+  reading.diagnostics
+      .error(codes::bad_combination, table.entry("compatibility")->value.span,
+             "compatibility: expected redis-7 or valkey-9 with mode = \"standalone\", found "
+             "'valkey-9-cluster', which is for Cluster clients")
+      .suggest("compatibility = \"valkey-9\"");
 }
 
 const ObjectEntry* find_object(const Deployment& deployment, std::string_view name) {
@@ -155,6 +165,7 @@ void read_resp(Reading& reading, TableReader& root) {
       read_keys(table, *resp);
       read_serve(reading, table, *resp);
       check_tls(reading, table);
+      check_port_mode(reading, table, *resp);
       if (table.entry("object") == nullptr) check_without_object(reading, table);
       if (!reading.rules_doubtful) check_object(reading, table, resp->object);
     });

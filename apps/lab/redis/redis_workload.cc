@@ -21,6 +21,7 @@ constexpr std::size_t audits_per_pipeline_max = 64;
 /// Calls that their clients have abandoned may still take effect meanwhile.
 constexpr Duration audit_pause = 600ms;
 constexpr std::string_view returned_jobs_variant = "returned_jobs";
+constexpr std::string_view long_pause_variant = "long_pause";
 
 struct CheckText {
   const char* name;
@@ -120,6 +121,8 @@ void RedisWorkload::begin(const Plan& plan) {
   for (const NamedScenario& scenario : all_scenarios) {
     if (has(scenario.needs)) (scenario.is_extra ? extras : mix_).push_back(scenario.run);
   }
+  // The CLIENT UNPAUSE of run_long_pause would end their pauses too.
+  if (plan_.variant == long_pause_variant) std::erase(extras, &run_client_control);
   const std::size_t kept = 1 + below(mix_.size());
   while (mix_.size() > kept)
     mix_.erase(mix_.begin() + static_cast<std::ptrdiff_t>(below(mix_.size())));
@@ -143,6 +146,8 @@ void RedisWorkload::begin(const Plan& plan) {
     after(plan.tick * prng_.between(plan_.ticks.from, std::max(plan_.ticks.from, last)),
           [this, scenario = extras[i % extras.size()]] { scenario(*this); });
   }
+  if (plan_.variant == long_pause_variant)
+    after(draw_delay(healed), [this] { run_long_pause(*this); });
   // The store must take a write again, whatever the scenarios have left to read.
   audit({"DEL", "progress"}, [](const FlatReply&) {});
 }
@@ -166,6 +171,7 @@ void RedisWorkload::on_booted(PrincipalId node) {
   ports_.try_emplace(node, hosts_.service(node), entry->instance, request_timeout(), prng_.next(),
                      check);
   ports_.at(node).set_peers(ports_);
+  if (plan_.variant == long_pause_variant) ports_.at(node).log_pauses();
   if (!entry->is_byzantine()) return ports_.at(node).check_against({});
   ports_.at(node).check_against(
       [this, node, id = entry->instance, members = entry->membership.members]() -> const Object* {

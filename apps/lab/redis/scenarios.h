@@ -37,6 +37,10 @@ void run_user(RedisWorkload& workload);
 void run_tracking(RedisWorkload& workload);
 /// CLIENT UNBLOCK and PAUSE reach a client of any node.
 void run_client_control(RedisWorkload& workload);
+/// No node takes a write during an acknowledged CLIENT PAUSE, whatever has happened to that node,
+/// and every node does after CLIENT UNPAUSE. It runs once beside the mix, in a workload with the
+/// variant `long_pause`.
+void run_long_pause(RedisWorkload& workload);
 
 struct NamedScenario {
   const char* name;

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/parley/migration/follow_command.h"
 
+#include <fmt/core.h>
+
 #include "apps/host/deployment/secret_file.h"
 #include "apps/parley/migration/replica_follower.h"
 #include "apps/parley/migration/scan_follower.h"
@@ -30,9 +32,20 @@ Result<RedisAddress> source_address(const std::string& url, const FollowOptions&
   return source;
 }
 
+/// The source's applications expect the kind of server that they have had so far.
+void warn_of_other_mode(const SourceServers& source, const RespSettings& resp) {
+  if (source.is_cluster() != resp.is_standalone) return;
+  fmt::print(stderr,
+             "warning: the source is {}; set mode = \"{}\" in [resp] and run `parley apply` before "
+             "you switch the applications\n",
+             source.is_cluster()
+                 ? "a Redis Cluster, but Cluster clients cannot use this store"
+                 : "a standalone server, but this store presents itself as a Redis Cluster",
+             source.is_cluster() ? "cluster" : "standalone");
+}
+
 /// Why the source cannot be followed as a replica; empty if that is worth trying.
-Result<std::string> obstacle_to_replication(const RedisAddress& address) {
-  SourceServers source{address};
+Result<std::string> obstacle_to_replication(SourceServers& source, const RedisAddress& address) {
   const CommandReply info = source[0].require({"INFO"});
   if (const std::string why = staleness_of(info); !why.empty())
     source[0].fail(ErrorCode::Unavailable, why);
@@ -74,10 +87,13 @@ int follow_server(const ObjectRequest& request, const std::string& url,
   Served& served = *std::get<std::unique_ptr<Served>>(opening);
   const Result<RedisAddress> source = source_address(url, options);
   if (!source) return fail(source.error());
-  Result<std::string> obstacle = obstacle_to_replication(*source);
+  std::optional<SourceServers> servers{std::in_place, *source};
+  Result<std::string> obstacle = obstacle_to_replication(*servers, *source);
   if (!obstacle) return fail(obstacle.error());
   const Result<client::Options> cluster = reach_cluster(served);
   if (!cluster) return fail(cluster.error());
+  warn_of_other_mode(*servers, resp_of(served.deployment()));
+  servers.reset();  // The followers open their own connections.
   ClusterCopy copy{served, *cluster, replace};
   FollowConsole console{*idle_time, [&] { import_users(*source, *cluster); }};
   if (obstacle->empty()) {

@@ -144,6 +144,10 @@ void add_init(CLI::App& app, Action& action) {
   add_port("--port", starter.port, "Port for links between nodes");
   add_port("--metrics-port", starter.metrics_port, "HTTP port");
   add_port("--redis-port", starter.redis_port, "Redis port");
+  verb->add_option("--mode", starter.mode,
+                   "Redis clients see a standalone server (recommended) or a cluster")
+      ->check(CLI::IsMember({"standalone", "cluster"}))
+      ->capture_default_str();
   verb->add_flag("--no-tls", starter.no_tls, "Do not encrypt the traffic between nodes");
   add_directories(*verb, options->directories);
   verb->callback([&action, options] { action = [options] { return initialize(*options); }; });

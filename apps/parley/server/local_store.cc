@@ -17,6 +17,7 @@
 #include "apps/host/startup/opened_deployment.h"
 #include "apps/host/storage/local_files.h"
 #include "apps/parley/server/starter_deployment.h"
+#include "apps/service/resp_settings.h"
 #include "apps/text/json_writer.h"
 #include "apps/text/suggestion.h"
 #include "core/text/text.h"
@@ -127,6 +128,7 @@ Result<std::string> valid_local_toml(const std::filesystem::path& file,
   options.redis_port = wanted.redis_port.value_or(options.redis_port);
   if (options.redis_port == 0) options.port = options.metrics_port = 0;
   if (!wanted.backend.empty()) options.backend = backend_as_written(wanted.backend);
+  if (!wanted.mode.empty()) options.mode = wanted.mode;
   const unsigned replicas = wanted.replicas.value_or(has_gateway ? byzantine_replicas_min : 1);
   if (has_gateway && replicas < byzantine_replicas_min) {
     return Error{ErrorCode::Configuration,
@@ -186,6 +188,8 @@ const char* differing_option(const std::filesystem::path& file, const Deployment
     return node.resp.ends_with(':' + std::to_string(port));
   };
   if (port != 0 && std::ranges::none_of(deployment.principals, has_port)) return "--port";
+  if (!wanted.mode.empty() && resp_of(deployment).is_standalone != (wanted.mode == "standalone"))
+    return "--mode";
   if (wanted.backend.ends_with(".mommie")) {
     const Result<std::string> text = read_text_file(file, limits::toml_size_max);
     const std::string path = json_quoted(backend_as_written(wanted.backend));

@@ -18,6 +18,7 @@ struct LocalStoreOptions {
   std::optional<unsigned> replicas;
   std::optional<unsigned> redis_port;  ///< With 0, the system chooses all ports.
   std::string backend;                 ///< The name of a plugin, or a .mommie file.
+  std::string mode;                    ///< The key of [resp].
 };
 
 /// Whether the node has run on this machine, with the deployment's data directory.

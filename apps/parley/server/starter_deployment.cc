@@ -71,6 +71,9 @@ object = "kv"
 # Redis clients look for another node only if the connection closes.
 on_outage = "close"
 compatibility = "valkey-9"
+# Choose "standalone" unless a client must use the Redis Cluster protocol. With "cluster", tools
+# that detect a cluster by themselves limit their keys and databases. Sentinel works with both.
+mode = "{mode}"
 {password}# Client traffic is not encrypted unless you set these:
 # tls_certificate_file = "redis-certificate.pem"
 # tls_key_file = "redis-key.pem"
@@ -191,7 +194,8 @@ std::string starter_toml(const StarterDeployment& plan, const StarterOptions& op
       fmt::arg("backend", (options.backend.ends_with(".mommie") ? "source = " : "use = ") +
                               json_quoted(options.backend)),
       fmt::arg("link_comment", options.no_tls ? starter_tcp_comment : starter_tls_comment),
-      fmt::arg("link_kind", options.no_tls ? "tcp" : "tls"), fmt::arg("password", password));
+      fmt::arg("link_kind", options.no_tls ? "tcp" : "tls"), fmt::arg("mode", options.mode),
+      fmt::arg("password", password));
 }
 
 Result<StarterDeployment> plan_starter_deployment(const StarterOptions& options) {

@@ -34,6 +34,7 @@ struct StarterOptions {
   unsigned metrics_port = 9400;
   unsigned redis_port = 6379;
   bool no_tls = false;
+  std::string mode = "cluster";         ///< The key of [resp].
   std::string backend = "multi_paxos";  ///< The name of a plugin, or a .mommie file.
   std::string key_directory = starter_key_directory;
   std::string plugin_directory = starter_plugin_directory;

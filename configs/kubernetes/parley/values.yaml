@@ -27,6 +27,7 @@ log:
   format: json
 
 # Further keys of the table [resp], such as { memory_quota: 256MiB, clients_max: 1000 }.
+# Set { mode: standalone } unless a client must use the Redis Cluster protocol.
 resp: {}
 # Objects by name, such as { jobs: { type: queue }, kv: { backend: { use: chain } } }. The object kv
 # always exists. By default an object is of type kv, on multi_paxos, with all pods as members.

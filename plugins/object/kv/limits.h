@@ -37,6 +37,8 @@ inline constexpr std::uint32_t version_with_packed_charges = 6;
 inline constexpr std::uint32_t version_with_ordered_arrivals = 6;
 /// From this version on, PARLEY.WITH can ask for the reply limit of an empty store, by this size.
 inline constexpr std::uint32_t version_with_raised_replies = 6;
+/// From this one on, the store keeps the pause of CLIENT PAUSE.
+inline constexpr std::uint32_t version_with_pauses = 7;
 inline constexpr std::int64_t raised_reply_request = std::int64_t{1} << 32;
 /// From this version on, the store can put back what a pop has taken (returning.h).
 inline constexpr std::uint32_t version_with_returns = 7;

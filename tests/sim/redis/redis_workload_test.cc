@@ -160,6 +160,30 @@ TEST(RedisWorkloadTest, AJobThatReturnsNeverOrTwiceOrToTheWrongEndIsFound) {
   }
 }
 
+TEST(RedisWorkloadTest, APauseHoldsTheWritesOfNodesThatWereStoppedFrozenOrCutOff) {
+  Plan plan = redis_plan();
+  plan.swarm = false;
+  plan.hurt_ticks = 12'000;
+  plan.workloads.at(0).variant = "long_pause";
+  plan.faults.clear();
+  for (const FaultClass fault :
+       {FaultClass::CrashRestart, FaultClass::Pause, FaultClass::Partition})
+    plan.faults.push_back({.fault = fault, .every_ticks = 8'000, .lasts_ticks = {100, 5'000}});
+  const std::pair<const char*, std::uint32_t> deployments[] = {
+      {"kv_redis_store.toml", 20}, {"kv_chain.toml", 4}, {"byzantine/pbft.toml", 2}};
+  for (const auto& [deployment, seeds] : deployments) {
+    const CampaignReport report = run_seeds(deployment, plan, campaign_seeds(seeds));
+    EXPECT_EQ(first_violation(report), "") << deployment;
+  }
+  for (const ServiceMutation mutation :
+       {ServiceMutation::PauseIgnoresLeases, ServiceMutation::StartsUnpaused}) {
+    const std::string found =
+        first_violation(run_seeds("kv_redis_store.toml", plan, 200, mutation));
+    EXPECT_TRUE(found.starts_with("redis_client_control")) << found;
+    std::cout << found << '\n';
+  }
+}
+
 // Goal: only a replica that commits without a peer applies an entry before that entry is synced.
 TEST(RedisWorkloadTest, AMessageThatIsDeliveredBeforeItsSyncIsFound) {
   Plan plan = redis_plan();

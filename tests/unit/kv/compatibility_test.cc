@@ -3,6 +3,7 @@
 // The port under both values of `[resp] compatibility`, and what it has taken over from Valkey.
 #include <gmock/gmock.h>
 
+#include "apps/kv/command_words.h"
 #include "tests/unit/kv/session_node.h"
 
 namespace parley::resp::compatibility_test {
@@ -101,6 +102,72 @@ TEST_F(CompatibilityTest, WithAllPrimariesOnlyOneCountsTheKeys) {
   EXPECT_EQ(say(0, "SCAN 0"), "*2 $1 0 *1 $1 k");
   view.leader = view.self;
   EXPECT_EQ(say(0, "DBSIZE; KEYS *"), ":1 *1 $1 k");
+}
+
+// Goal: valkey-go and others fall back to a plain connection only after exactly this error.
+TEST_F(CompatibilityTest, InStandaloneModeNoProbeFindsACluster) {
+  const char* const disabled = "-ERR This instance has cluster support disabled";
+  // In cluster mode, and then the replies of a standalone Redis 7.0 and Valkey 9.1.
+  const std::array<const char*, 4> rows[] = {
+      {"CLUSTER INFO", "cluster_state:ok", disabled, disabled},
+      {"CLUSTER SLOTS", ":0 :16383", disabled, disabled},
+      {"CLUSTER SHARDS", "slots", disabled, disabled},
+      {"CLUSTER NODES", "connected 0-16383", disabled, disabled},
+      {"CLUSTER MYID", "$40", disabled, disabled},
+      {"CLUSTER HELP", "Subcommands", disabled, disabled},
+      {"CLUSTER MEET a 1", "-ERR unknown subcommand", disabled, disabled},
+      {"CLUSTER KEYSLOT a", ":15495", disabled, ":15495"},
+      {"CLUSTER KEYSLOT", "-ERR wrong number", "-ERR wrong number", "-ERR wrong number"},
+      {"MULTI; CLUSTER INFO; EXEC", "cluster_state:ok", disabled, disabled},
+      {"READONLY", "+OK", disabled, "+OK"},
+      {"READWRITE", "+OK", disabled, "+OK"},
+      {"ASKING", "+OK", disabled, disabled},
+      {"INFO cluster", "cluster_enabled:1", "cluster_enabled:0", "cluster_enabled:0"},
+      {"INFO server", "redis_mode:standalone", "redis_mode:standalone", "server_mode:standalone"},
+      {"HELLO", "standalone", "standalone", "standalone"},
+      {"CONFIG GET cluster-*", "*0", "cluster-enabled $2 no", "cluster-enabled $2 no"},
+      {"SELECT 1", "+OK", "+OK", "+OK"},
+      {"SENTINEL GET-MASTER-ADDR-BY-NAME shop", "10.0.0.2", "10.0.0.2", "10.0.0.2"}};
+  for (const std::size_t column : {1U, 2U, 3U}) {
+    if (column == 2) answer_as_standalone();
+    if (column == 3) answer_like_valkey();
+    for (const auto& row : rows) EXPECT_THAT(say(0, row[0]), HasSubstr(row[column])) << row[0];
+  }
+}
+
+TEST(StoredPauseTest, APauseOnlyGrowsUntilItEndsAndSurvivesASnapshot) {
+  kv::KeyValues store;
+  const auto run = [&](std::uint64_t now_ms, const Words& words) {
+    return decode_command_reply(store.apply(encode_words(now_ms, words))).value();
+  };
+  store.set_cluster_version(6);
+  EXPECT_THAT(std::string{error_in(run(1, {"PARLEY.PAUSE", "9", "ALL"}))},
+              HasSubstr("unknown command"));
+  store.set_cluster_version(7);
+  struct Row {
+    std::uint64_t now_ms;
+    Words command;
+    std::int64_t left_ms;
+    std::int64_t holds_reads;
+  };
+  const Row rows[] = {{1'000, {"CLIENT", "PAUSE", "0"}, 0, 0},
+                      {1'000, {"CLIENT", "PAUSE", "500", "write"}, 500, 0},
+                      {1'100, {"CLIENT", "PAUSE", "10"}, 400, 1},
+                      {1'200, {"CLIENT", "PAUSE", "900", "WRITE"}, 900, 1},
+                      {2'100, {"CLIENT", "PAUSE", "50", "WRITE"}, 50, 0},
+                      {2'110, {"CLIENT", "UNPAUSE"}, 0, 0}};
+  for (const Row& row : rows) {
+    const Words logged = ClientPause::store_command(row.command);
+    EXPECT_FALSE(store.reads_only(encode_words(row.now_ms, logged)));
+    EXPECT_EQ(run(row.now_ms, logged), ok_reply());
+    Bytes snapshot;
+    store.snapshot(snapshot);
+    ASSERT_TRUE(store.restore(snapshot));
+    const CommandReply expected{CommandReply::Array{{row.left_ms}, {row.holds_reads}}};
+    EXPECT_EQ(run(row.now_ms, {"PARLEY.PAUSED"}), expected) << row.now_ms;
+  }
+  for (const char* time : {"-1", "x", "1.5"})
+    EXPECT_TRUE(ClientPause::store_command({"CLIENT", "PAUSE", time}).empty()) << time;
 }
 
 TEST(ValkeyNumberTest, ANumberHasTheDigitsAndTheExponentOfValkey) {

@@ -13,6 +13,8 @@ namespace parley::kv::server {
 namespace {
 
 constexpr std::string_view tracking_entry = "t";
+/// Its version is 1 if it holds reads too.
+constexpr std::string_view pause_entry = "w";
 constexpr std::uint64_t node_order = 'n';
 
 std::uint64_t order_of(std::string_view key) {
@@ -157,11 +159,32 @@ void Audience::renew_tracking(std::int64_t now_ms) {
             EntryPointer::make(tracking_entry, std::string_view{}, 0, now_ms + tracking_lease_ms));
 }
 
+Audience::Pause Audience::pause(std::int64_t now_ms) const {
+  const Entry* const entry = tree_.find(order_of(pause_entry), pause_entry);
+  if (entry == nullptr || entry->deadline_ms() <= now_ms) return {};
+  return {entry->deadline_ms() - now_ms, entry->version() != 0};
+}
+
+void Audience::extend_pause(Pause wanted, std::int64_t now_ms) {
+  const Pause present = pause(now_ms);
+  const std::int64_t left_ms = std::max(present.left_ms, wanted.left_ms);
+  if (left_ms <= 0) return;
+  const std::uint64_t holds_reads = present.holds_reads || wanted.holds_reads ? 1 : 0;
+  tree_.put(order_of(pause_entry),
+            EntryPointer::make(pause_entry, std::string_view{}, holds_reads, now_ms + left_ms));
+}
+
+void Audience::end_pause() {
+  tree_.erase(order_of(pause_entry), pause_entry);
+}
+
 bool Audience::reclaim(std::int64_t now_ms) {
   bool ends_tracking = false;
   while (const Entry* const expired = tree_.first_expired(now_ms)) {
     if (expired->key() == tracking_entry) {
       ends_tracking = tree_.erase(order_of(tracking_entry), tracking_entry);
+    } else if (expired->key() == pause_entry) {
+      end_pause();
     } else {
       forget(expired->key().substr(1));
     }
@@ -182,7 +205,8 @@ void Audience::shift(std::int64_t by_ms) {
 bool Audience::append(EntryPointer entry) {
   if (entry->key().empty()) return false;
   const std::uint64_t order = order_of(entry->key());
-  const bool is_lease = order == node_order || entry->key() == tracking_entry;
+  const bool is_lease =
+      order == node_order || entry->key() == tracking_entry || entry->key() == pause_entry;
   const bool is_valid = is_lease ? entry->deadline_ms() <= 2 * stamp_ms_max
                                  : !entry->expires() && !count_name_of(entry->key()).node.empty();
   if (!is_valid || !tree_.append_sorted(order, entry)) return false;

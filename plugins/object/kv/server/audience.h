@@ -1,9 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Who listens to the store: how many subscribers each node has for each channel and pattern, and
-// whether any client tracks keys. Nodes report this through the log, so that every replica gives
-// the same count. Reports have a lease, which removes those of a node that has crashed. The
-// delivery of messages does not depend on them. A copy is O(1).
+// Who listens to the store: how many subscribers each node has for each channel and pattern,
+// whether any client tracks keys, and whether the clients are paused. Nodes report this through the
+// log, so that every replica gives the same count. Reports have a lease, which removes those of a
+// node that has crashed. The delivery of messages does not depend on them. A copy is O(1).
 #pragma once
 
 #include <functional>
@@ -28,6 +28,12 @@ class Audience {
     std::uint64_t sequence;
   };
 
+  /// The store only records it. The Redis ports hold the commands.
+  struct Pause {
+    std::int64_t left_ms = 0;  ///< 0: there is none.
+    bool holds_reads = false;
+  };
+
   bool empty() const { return tree_.empty(); }
   std::uint64_t bytes() const;
 
@@ -49,11 +55,16 @@ class Audience {
   bool tracks_keys() const { return !empty() && has_tracking_lease(); }
   void renew_tracking(std::int64_t now_ms);
 
+  Pause pause(std::int64_t now_ms) const;
+  /// A pause in progress only gets longer and stricter.
+  void extend_pause(Pause wanted, std::int64_t now_ms);
+  void end_pause();
+
   /// Removes what has outlived its lease. Returns whether that ended the tracking of keys.
   bool reclaim(std::int64_t now_ms);
   void shift(std::int64_t by_ms);
 
-  // For snapshots. Entries are named `t`, `n node`, and `topic name:text node`.
+  // For snapshots. Entries are named `t`, `w`, `n node`, and `topic name:text node`.
   const Tree& entries() const { return tree_; }
   /// False if the entry is malformed or out of order.
   bool append(EntryPointer entry);

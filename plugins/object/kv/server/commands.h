@@ -14,6 +14,8 @@ CommandReply run_publish(Call& call);
 CommandReply run_parley_subscribers(Call& call);
 CommandReply run_parley_pubsub(Call& call);
 CommandReply run_parley_track(Call& call);
+CommandReply run_parley_pause(Call& call);
+CommandReply run_parley_paused(Call& call);
 
 CommandReply run_parley_as(Call& call);
 CommandReply run_parley_acl(Call& call);
@@ -26,6 +28,10 @@ inline constexpr std::array commands = std::to_array<CommandSpec>({
      "Runs a command with the permissions of a user.", 5},
     {"parley.maywrite", -2, reads, 0, 0, 0, run_parley_maywrite, "server",
      "Tells whether CLIENT PAUSE WRITE holds a command.", 5},
+    {"parley.pause", 3, writes | fast, 0, 0, 0, run_parley_pause, "server",
+     "Records a CLIENT PAUSE or UNPAUSE for all nodes.", version_with_pauses},
+    {"parley.paused", 1, reads | fast, 0, 0, 0, run_parley_paused, "server",
+     "Tells how long the recorded pause lasts.", version_with_pauses},
     {"parley.pubsub", -2, reads, 0, 0, 0, run_parley_pubsub, "server",
      "Lists and counts the subscriptions of all nodes.", 5},
     {"parley.rules", -2, reads, 0, 0, 0, run_parley_rules, "server",

@@ -159,4 +159,26 @@ CommandReply run_parley_track(Call& call) {
   return number_reply(state.version);
 }
 
+// PARLEY.PAUSE milliseconds WRITE | ALL | OFF
+CommandReply run_parley_pause(Call& call) {
+  const std::int64_t time_ms = parse_integer(call.words[1]).value_or(-1);
+  if (time_ms < 0) return not_an_integer();
+  const bool holds_reads = is_word(call.words[2], "all");
+  if (is_word(call.words[2], "off")) {
+    call.state.audience.end_pause();
+  } else if (holds_reads || is_word(call.words[2], "write")) {
+    const std::int64_t now_ms = call.keys.now_ms();
+    call.state.audience.extend_pause({std::min(time_ms, stamp_ms_max - now_ms), holds_reads},
+                                     now_ms);
+  } else {
+    return syntax_error();
+  }
+  return ok_reply();
+}
+
+CommandReply run_parley_paused(Call& call) {
+  const Audience::Pause pause = call.state.audience.pause(call.keys.now_ms());
+  return {CommandReply::Array{{pause.left_ms}, {std::int64_t{pause.holds_reads ? 1 : 0}}}};
+}
+
 }  // namespace parley::kv::server
