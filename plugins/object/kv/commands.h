@@ -205,6 +205,10 @@ CommandReply run_parley_reclaim(Call& call);
 CommandReply run_parley_settings(Call& call);
 CommandReply run_parley_configure(Call& call);
 
+// Caches.
+CommandReply run_parley_evict(Call& call);
+CommandReply run_parley_touched(Call& call);
+
 // About commands, and several as one.
 CommandReply run_command_command(Call& call);
 CommandReply run_parley_maywrite(Call& call);

@@ -278,6 +278,18 @@ bool Keys::erase_and_notify(std::string_view key) {
   return true;
 }
 
+void Keys::evict(const Entry& entry) {
+  const EntryPointer kept{entry};
+  std::optional<Events> unchanged;
+  if (state_.eviction_mutation == EvictionMutation::NoInvalidation) unchanged = state_.events;
+  // The client whose write needs the space has not changed this key, so NOLOOP does not apply.
+  invalidate(entry.key(), {});
+  remove(entry);
+  if (unchanged) state_.events = *std::move(unchanged);
+  ++state_.evicted_keys;
+  notify(EventClass::Evicted, "evicted", kept->key());
+}
+
 void Keys::invalidate(std::string_view key, std::string_view origin) {
   if (!state_.audience.tracks_keys()) return;
   state_.events.append({ObjectEvent::Kind::KeyChanged, 0, key, origin, state_.version + 1});

@@ -36,6 +36,18 @@ namespace script {
 class Preparation;
 }
 class Savepoint;
+struct CacheAccesses;
+
+/// A seeded bug of eviction. The simulator's `cache` workload must find each of them.
+enum class EvictionMutation : std::uint8_t {
+  None,
+  IgnoresDatabase,
+  ImportSetsCaches,
+  ReadsUsage,
+  WithinScripts,
+  NoInvalidation,
+  ScriptsGetNoAllowance,
+};
 
 /// Where the state stood when it logged the first of a run of provisional stamps.
 struct ProvisionalTime {
@@ -68,6 +80,9 @@ struct State {
   // Only for INFO. They are not in snapshots, so no reply of the object may depend on them.
   valkey::ExpiredCounts expired{};
   std::array<std::int32_t, databases_count> volatile_hashes{};
+  std::uint64_t evicted_keys = 0;
+  /// How far the running command may exceed the quota, because the store will then evict as much.
+  std::uint64_t eviction_allowance = 0;
   // Set from outside, and not in snapshots.
   std::uint32_t cluster_version = 1;
   std::uint64_t quota = no_memory_quota;
@@ -80,6 +95,7 @@ struct State {
   bool writes_narrow_listpacks = false;
   bool writes_for_valkey = false;  ///< The same, and with Valkey's form of field deadlines.
   ReturnMutation return_mutation = ReturnMutation::None;
+  EvictionMutation eviction_mutation = EvictionMutation::None;
   EntryCache<EntryPointer> unpacked{};   ///< The twins of packed entries. Each command trims it.
   EntryCache<std::int64_t> estimates{};  ///< Of PFCOUNT.
 
@@ -121,6 +137,8 @@ struct State {
                                                   reply_size_max, limits.reply_size);
     return limits;
   }
+  /// The quota for the running command.
+  std::uint64_t quota_with_allowance() const { return quota + eviction_allowance; }
   bool has_collections() const { return cluster_version >= version_with_collections; }
 
   bool has_newer_options() const { return cluster_version >= version_with_newer_options; }
@@ -183,6 +201,7 @@ struct Moment {
   bool wants_tick = false;         ///< The method only reads, and must be repeated as a write.
   std::optional<Taking> taking{};  ///< If it is set, the store remembers what pops take.
   Savepoint* savepoint = nullptr;  ///< If it is not null, it must keep each key before a change.
+  CacheAccesses* accesses = nullptr;  ///< Null in a store without caches.
 };
 
 /// A collection that a command reads.
@@ -276,6 +295,8 @@ class Keys {
   bool erase_and_notify(std::string_view key);
   /// Removes a live key whose last elements are popped. Unlike a deletion, that keeps its Pops.
   void erase_emptied(std::string_view key) { remove(*find(key)); }
+  /// Removes the entry, which is one of this database, and publishes `evicted`.
+  void evict(const Entry& entry);
   /// Removes the expired fields of a live hash.
   void reclaim_fields(std::string_view key) { pack(*own(key)); }
   /// Empties this database.

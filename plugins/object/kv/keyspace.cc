@@ -127,6 +127,8 @@ CommandReply run_swapdb(Call& call) {
   const auto one = static_cast<std::size_t>(*first);
   const auto other = static_cast<std::size_t>(*second);
   if (std::max(one, other) >= databases_count) return database_out_of_range();
+  if (call.state.settings.is_cache(one) != call.state.settings.is_cache(other))
+    return error("cannot swap a cache with a durable database; see CONFIG GET maxmemory-databases");
   if (one != other) call.keys.in(one).swap_with(other);
   return ok_reply();
 }

@@ -6,6 +6,7 @@
 
 #include "core/api/command.h"
 #include "plugins/object/kv/budget.h"
+#include "plugins/object/kv/cache_inquiry.h"
 #include "plugins/object/kv/commands.h"
 #include "plugins/object/kv/limits.h"
 #include "plugins/object/kv/rdb/wide_payloads.h"
@@ -22,13 +23,14 @@ constexpr std::uint64_t stamp_flags =
 constexpr std::int64_t stopped_time_ms = 5'000;
 
 /// What is wrong with a method before its words are looked at.
-enum class Unusable { Malformed, TooLarge, BadStamp };
+enum class Unusable { Malformed, TooLarge, BadStamp, Inquiry };
 
 std::variant<CommandView, Unusable> read_method(ByteView method,
                                                 std::size_t size_max = large_method_size_max) {
   if (method.size() > size_max) return Unusable::TooLarge;
   std::optional<CommandView> command = decode_command_view(method);
   if (!command) return Unusable::Malformed;
+  if (command->stamp_ms == cache_inquiry_stamp) return Unusable::Inquiry;
   if ((command->stamp_ms & ~stamp_flags) > std::uint64_t{stamp_ms_max}) {
     return Unusable::BadStamp;
   }
@@ -40,6 +42,7 @@ CommandReply refusal(Unusable reason, std::size_t size_max) {
     case Unusable::TooLarge:
       return error("command exceeds maximum allowed size (" + std::to_string(size_max) + " bytes)");
     case Unusable::BadStamp:
+    case Unusable::Inquiry:
       return error("time of the command is out of range: the clock of the host that took it in");
     case Unusable::Malformed:
       break;
@@ -87,7 +90,10 @@ Bytes KeyValues::apply(ByteView method) {
   const Limits limits = limits_of(state_.cluster_version);
   const auto read = read_method(method, limits.method_size);
   if (const auto* reason = std::get_if<Unusable>(&read)) {
-    return encode_command_reply(refusal(*reason, limits.method_size));
+    if (*reason != Unusable::Inquiry || state_.cluster_version < version_with_eviction)
+      return encode_command_reply(refusal(*reason, limits.method_size));
+    return encode_command_reply(answer_cache_inquiry(state_, usage_.get(), logged_reads_,
+                                                     decode_command_view(method)->words[0]));
   }
   return run(std::get<CommandView>(read), nullptr);
 }
@@ -114,6 +120,16 @@ Prepared KeyValues::prepare(ByteView method, std::size_t size_max, PreparationCa
   script::Preparation preparation{*command, size_max - method.size(), cache, clock_};
   Bytes result = run(*command, &preparation);
   return {.method = preparation.prepared_method(), .result = std::move(result)};
+}
+
+KeyUsage* KeyValues::fitted_usage() {
+  if (!state_.settings.has_caches()) {
+    usage_.reset();
+    return nullptr;
+  }
+  if (usage_ == nullptr) usage_ = std::make_shared<KeyUsage>();
+  usage_->fit(cache_size_of(state_).keys, state_.settings.eviction_policy().order);
+  return usage_.get();
 }
 
 Bytes KeyValues::run(const CommandView& command, script::Preparation* preparation) {
@@ -147,6 +163,11 @@ Bytes KeyValues::run(const CommandView& command, script::Preparation* preparatio
                 .is_deferrable = is_deferrable && stamp + stopped_time_ms > state_.now_ms,
                 .meter = meter,
                 .method = command.words};
+  std::optional<CacheAccesses> accesses;
+  if (KeyUsage* const usage = fitted_usage()) {
+    moment.accesses = &accesses.emplace(
+        CacheAccesses{*usage, !only_reads(command.words, state_.cluster_version)});
+  }
   CommandReply reply = run_command(state_, moment, command.words);
   if (moment.is_deferred) return {};
   if (moment.wants_tick) return encode_command_reply(time_not_logged());
@@ -155,6 +176,11 @@ Bytes KeyValues::run(const CommandView& command, script::Preparation* preparatio
       return encode_command_reply(time_not_logged());
     // It might have written, and did not come to it.
     state_.now_ms = moment.now_ms;
+  }
+  // A method that the node repeats has returned above, so that its reads count once.
+  if (accesses) {
+    accesses->usage.unlogged.add(accesses->unlogged);
+    logged_reads_.add(accesses->logged);
   }
   Bytes result;
   const std::size_t room = std::max(meter.reply_room(), moment.raised_reply_size);

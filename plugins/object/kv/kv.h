@@ -17,6 +17,7 @@
 #include "core/api/preparing_object.h"
 #include "core/api/versioned_object.h"
 #include "plugins/kit/object/divisible_object.h"
+#include "plugins/object/kv/key_usage.h"
 #include "plugins/object/kv/rdb/file.h"
 #include "plugins/object/kv/snapshot.h"
 
@@ -136,9 +137,14 @@ class KeyValues final : public ManagedObject,
 
  private:
   Bytes run(const CommandView& command, script::Preparation* preparation);
+  /// Null in a store without caches.
+  KeyUsage* fitted_usage();
 
   mutable State state_;  ///< Defragmentation changes its addresses, but not its value.
   ProcessorClock clock_ = nullptr;
+  /// Clones share it, because a node runs scripts and inquiries on clones of its replica.
+  std::shared_ptr<KeyUsage> usage_;
+  HitCounts logged_reads_;
 };
 
 }  // namespace parley::kv

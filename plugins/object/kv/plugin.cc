@@ -10,14 +10,16 @@ namespace {
 class Factory final : public ObjectFactory {
  public:
   std::unique_ptr<Object> create(const Config& config) const override {
-    // The schema lacks these keys, so no deployment can set them. `parley objects` does.
-    const std::int64_t return_mutation =
-        config.values().contains("return_mutation") ? config.integer("return_mutation") : 0;
+    // The schema lacks these keys, so no deployment can set them. `parley objects` or a test does.
+    const auto number = [&](std::string_view key) {
+      return config.values().contains(key) ? config.integer(key) : 0;
+    };
     return std::make_unique<KeyValues>(
         State{.mirrors_redis = config.values().contains("mirrors_redis"),
               .writes_narrow_listpacks = config.values().contains("writes_narrow_listpacks"),
               .writes_for_valkey = config.values().contains("writes_for_valkey"),
-              .return_mutation = static_cast<ReturnMutation>(return_mutation)});
+              .return_mutation = static_cast<ReturnMutation>(number("return_mutation")),
+              .eviction_mutation = static_cast<EvictionMutation>(number("eviction_mutation"))});
   }
   LogCompatibility log_compatibility(const Config&) const override {
     return {every_parley_release};

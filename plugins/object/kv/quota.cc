@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "plugins/object/kv/eviction.h"
 #include "plugins/object/kv/limits.h"
 
 namespace parley::kv {
@@ -17,7 +18,7 @@ CommandReply out_of_memory() {
 std::uint64_t quota_with_reserve(const State& state) {
   constexpr std::uint64_t reserve_min = std::uint64_t{256} << 10;
   if (state.cluster_version < version_with_budgets) return state.quota;
-  return state.quota +
+  return state.quota_with_allowance() +
          std::min(std::max(state.quota / 16, reserve_min), no_memory_quota - state.quota);
 }
 
@@ -27,11 +28,16 @@ std::uint64_t ceiling_of(const State& state, std::uint64_t used) {
 }
 
 bool keeps_quota(const State& state, std::uint64_t used, Reserve reserve) {
-  const std::uint64_t whole = quota_with_reserve(state) - state.quota;
+  const std::uint64_t whole = quota_with_reserve(state) - state.quota_with_allowance();
   const std::uint64_t opened = reserve == Reserve::Whole  ? whole
                                : reserve == Reserve::Half ? whole / 2
                                                           : 0;
-  return state.memory_used() <= std::max(used, state.quota + opened);
+  const std::uint64_t limit = state.quota + opened;
+  const std::uint64_t now_used = state.memory_used();
+  if (now_used <= std::max(used, limit)) return true;
+  // The command may itself have moved keys out of the caches, or removed their deadlines.
+  return now_used - limit <=
+         std::min(state.eviction_allowance, cache_size_of(state).evictable_bytes);
 }
 
 std::uint64_t growth_max_of(const State& state, const CommandSpec& spec, Words words) {

@@ -2,7 +2,8 @@
 //
 // The memory quota. A command is charged what it adds to State::memory_used. Far from the quota
 // a command runs as it is. Near it, the command runs with a copy of the state kept aside (O(1)),
-// and is rolled back if it leaves the state both larger than before and over the quota.
+// and is rolled back if it leaves the state both larger than before and over the quota, by more
+// than eviction can free afterwards (eviction.h).
 #pragma once
 
 #include <functional>
@@ -22,8 +23,8 @@ inline constexpr std::uint64_t growth_unbounded = std::uint64_t{1} << 62;
 /// An upper bound of what one command, which nests no others, can add to the memory used.
 std::uint64_t growth_max_of(const State& state, const CommandSpec& spec, Words words);
 
-/// The quota plus a reserve for workers. Taking a job can add data, such as a pending entry or a
-/// lock, so without the reserve a full queue could not be drained.
+/// The running command's quota plus a reserve for workers. Taking a job can add data, such as a
+/// pending entry or a lock, so without the reserve a full queue could not be drained.
 std::uint64_t quota_with_reserve(const State& state);
 /// What the state may take while a command runs that found `used` bytes.
 std::uint64_t ceiling_of(const State& state, std::uint64_t used);

@@ -7,6 +7,7 @@
 
 #include "plugins/object/kv/budget.h"
 #include "plugins/object/kv/commands.h"
+#include "plugins/object/kv/eviction.h"
 #include "plugins/object/kv/limits.h"
 #include "plugins/object/kv/quota.h"
 #include "plugins/object/kv/returning.h"
@@ -398,6 +399,7 @@ CommandReply run_command(State& state, Moment& moment, Words words, Within withi
     if (auto wrong = too_large(*spec, words, limits_of(state.cluster_version).value_size))
       return *std::move(wrong);
   }
+  if (moment.accesses != nullptr) record_accesses(call, *spec);
   // A transaction is charged and deferred as a whole. PARLEY.WAIT leaves both to its command.
   if (spec->run == run_parley_wait) {
     return within == Within::Transaction ? nested_call(spec->name) : spec->run(call);
@@ -410,9 +412,11 @@ CommandReply run_command(State& state, Moment& moment, Words words, Within withi
     if (call.state.memory_used() + growth_max <= call.state.quota) return run_metered(call, *spec);
     return run_within_quota(call, growth_max, [&] { return run_metered(call, *spec); });
   };
-  const bool yields = moment.is_deferrable && !state.waits.empty() &&
-                      ((spec->flags & (reads | nests)) == 0 || spec->run == run_parley_exec);
-  return yields ? run_after_waiters(call, *spec, run) : run();
+  const bool may_change = (spec->flags & (reads | nests)) == 0 || spec->run == run_parley_exec;
+  const bool yields = moment.is_deferrable && !state.waits.empty() && may_change;
+  const auto run_in_turn = [&] { return yields ? run_after_waiters(call, *spec, run) : run(); };
+  return state.settings.has_caches() && may_change ? run_with_eviction(call, *spec, run_in_turn)
+                                                   : run_in_turn();
 }
 
 // PARLEY.EXEC pairs_count (key version)* (words_count word+)*

@@ -126,6 +126,7 @@ class StateReader {
       : in_(next),
         state_(state),
         version_offset_(version_offset),
+        cluster_version_(cluster_version),
         is_large_(cluster_version >= version_with_collections),
         has_field_expiry_(cluster_version >= version_with_field_expiry),
         has_valkey_data_(cluster_version >= version_with_valkey_data),
@@ -250,14 +251,15 @@ class StateReader {
     key_ = text_of(in_.bytes(key_size_max));
     const bool has_no_text = in_.u8() == 0 && in_.varint() == 0;
     const std::uint64_t value = in_.varint();
-    const bool is_read =
-        has_no_text && in_.varint() == 0 && in_.ok() && state_.settings.append(key_, value);
+    const bool is_read = has_no_text && in_.varint() == 0 && in_.ok() &&
+                         state_.settings.append(key_, value, cluster_version_);
     return is_read ? ImportResult::Done : ImportResult::Malformed;
   }
 
   PartReader in_;
   State& state_;
   std::uint64_t version_offset_;
+  std::uint32_t cluster_version_;
   bool is_large_;
   bool has_field_expiry_;
   bool has_valkey_data_;
@@ -318,6 +320,7 @@ State exported_state(const State& state) {
   exported.swap_version = 0;
   exported.swap_versions.clear();
   exported.events = {};
+  exported.settings = state.settings.with_caches_of({});
   if (state.mirrors_redis) exported.now_ms = 0;
   return exported;
 }
@@ -333,7 +336,8 @@ bool read_snapshot(const NextPart& next, State& state) {
   State read{.cluster_version = state.cluster_version,
              .writes_narrow_listpacks = state.writes_narrow_listpacks,
              .writes_for_valkey = state.writes_for_valkey,
-             .return_mutation = state.return_mutation};
+             .return_mutation = state.return_mutation,
+             .eviction_mutation = state.eviction_mutation};
   if (StateReader{next, read, 0, version_with_returns}.read() != ImportResult::Done) {
     return false;
   }
@@ -363,7 +367,11 @@ ImportResult read_export(const NextPart& next, State& state, std::uint64_t size)
   // Subscribers miss no message through an import, so the history of events goes on.
   read.events = state.events;
   read.events.signal_all();
-  if (!state.settings.entries().empty()) read.settings = state.settings;
+  if (!state.settings.with_caches_of({}).entries().empty()) read.settings = state.settings;
+  // Only an operator of this store may allow it to lose keys.
+  if (state.eviction_mutation != EvictionMutation::ImportSetsCaches)
+    read.settings = read.settings.with_caches_of(state.settings);
+  read.eviction_mutation = state.eviction_mutation;
   read.events.append({ObjectEvent::Kind::AllChanged});
   // An old export must not bring back a password that has been revoked.
   if (!state.users.empty()) read.users = state.users;

@@ -35,7 +35,8 @@ void write_snapshot(const State& state, Bytes& out);
 bool write_snapshot_part(const State& state, Bytes& cursor, std::size_t size, Bytes& out);
 /// As Object::discard_before.
 void discard_written(State& state, ByteView cursor);
-/// Without the deletions, waits, pops and audience, the last SWAPDB and the provisional time.
+/// Without the deletions, waits, pops and audience, the last SWAPDB, the provisional time and the
+/// settings of eviction.
 State exported_state(const State& state);
 void write_export(const State& state, Bytes& out);
 

@@ -353,7 +353,10 @@ bool Tree::Cursor::previous() {
 
 void Tree::Totals::add(const Entry& entry) {
   bytes += entry.bytes();
-  expiring += entry.expires() ? 1 : 0;
+  if (entry.expires()) {
+    ++expiring;
+    expiring_bytes += entry.bytes() - entry.saved_bytes();
+  }
   if (entry.is_string()) return;
   saved_bytes += entry.saved_bytes();
   ++collections;
@@ -361,7 +364,10 @@ void Tree::Totals::add(const Entry& entry) {
 
 void Tree::Totals::subtract(const Entry& entry) {
   bytes -= entry.bytes();
-  expiring -= entry.expires() ? 1 : 0;
+  if (entry.expires()) {
+    --expiring;
+    expiring_bytes -= entry.bytes() - entry.saved_bytes();
+  }
   if (entry.is_string()) return;
   saved_bytes -= entry.saved_bytes();
   --collections;

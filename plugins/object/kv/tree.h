@@ -108,6 +108,8 @@ class Tree {
   /// The sum of Entry::bytes.
   std::uint64_t bytes() const { return totals_.bytes; }
   std::uint64_t saved_bytes() const { return totals_.saved_bytes; }
+  /// The bytes of the entries that have a deadline, less what their packing saves.
+  std::uint64_t expiring_bytes() const { return totals_.expiring_bytes; }
   /// How many entries have a deadline, and how many hold a collection.
   std::size_t expiring_count() const { return totals_.expiring; }
   std::size_t collections_count() const { return totals_.collections; }
@@ -151,8 +153,11 @@ class Tree {
     static Size of(const Entry& entry) { return {entry.bytes(), entry.saved_bytes()}; }
   };
   void recount(Size before, const Entry& owned) {
-    totals_.bytes += owned.bytes() - before.bytes;
-    totals_.saved_bytes += owned.saved_bytes() - before.saved_bytes;
+    const std::uint64_t added = owned.bytes() - before.bytes;
+    const std::uint64_t saved = owned.saved_bytes() - before.saved_bytes;
+    totals_.bytes += added;
+    totals_.saved_bytes += saved;
+    if (owned.expires()) totals_.expiring_bytes += added - saved;
   }
 
   /// A weighted tree with this entry. It is weighted until it becomes empty.
@@ -182,6 +187,7 @@ class Tree {
   struct Totals {
     std::uint64_t bytes = 0;
     std::uint64_t saved_bytes = 0;
+    std::uint64_t expiring_bytes = 0;
     std::uint32_t expiring = 0;
     std::uint32_t collections = 0;
 

@@ -82,7 +82,7 @@ inline constexpr std::string_view constant[] = {
     "parley.tick get k:1", "parley.version k:1", "parley.take n 1 0 lpop list 9",
     "parley.return n 1",
     "parley.wait c 9 0 0 xreadgroup group busy c streams stream >", "parley.watch k:1",
-    "parley.with 999 0 get k:1",
+    "parley.with 999 0 get k:1", "parley.evict 0 k:1 1", "parley.touched abcd",
 };
 
 /// These take O(N) or O(N log N).
@@ -144,8 +144,11 @@ class Store {
     return words;
   }
 
-  /// Runs the command as a leader does.
+  /// Runs the command as a leader does. A newer command runs under its own cluster version.
   CommandReply run(State& target, const CommandView& command, Meter& meter) {
+    const std::uint32_t version = target.cluster_version;
+    if (const CommandSpec* const spec = find_command(command.words[0]))
+      target.cluster_version = std::max(version, spec->since);
     script::Preparation preparation{command, large_method_size_max, cache_, nullptr};
     Moment moment{.now_ms = 1, .agreed_stamp_ms = 1, .preparation = &preparation, .meter = meter};
     // A newer command runs under the version that has introduced it.

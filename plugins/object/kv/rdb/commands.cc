@@ -68,7 +68,8 @@ CommandReply restore_payload(Call& call, ByteView body, const ValueRules& rules,
   const Entry* const old = call.keys.find(key);
   const std::uint64_t others =
       call.state.memory_used() - (old == nullptr ? 0 : call.state.charge_of(*old));
-  const std::uint64_t room = std::max(call.state.quota, call.state.memory_used()) - others;
+  const std::uint64_t room =
+      std::max(call.state.quota_with_allowance(), call.state.memory_used()) - others;
   Input in{body, &call.meter};
   // Below that version, the others were converted before they were logged (wide_payloads.h).
   if (call.state.cluster_version < version_with_valkey_data) in.assume_wide_back_lengths();

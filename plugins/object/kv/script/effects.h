@@ -44,7 +44,8 @@ inline Moment moment_within(const Call& script) {
           .agreed_stamp_ms = script.moment.agreed_stamp_ms,
           .like_valkey = script.moment.like_valkey,
           .changed_awaited_keys = script.moment.changed_awaited_keys,
-          .origin = script.moment.origin};
+          .origin = script.moment.origin,
+          .accesses = script.moment.accesses};
 }
 
 /// How far the commands of one script open the reserve for workers. As in Redis, a removal counts

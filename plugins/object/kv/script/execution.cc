@@ -153,7 +153,7 @@ bool Execution::may_store(std::uint64_t bytes) const {
   const std::uint64_t stored = state.scripts.bytes() + key_charge * state.scripts.size();
   // A transaction that ends above the quota is refused.
   const bool in_transaction = call_.moment.memory_ceiling != no_memory_quota;
-  return state.memory_used() + bytes <= state.quota ||
+  return state.memory_used() + bytes <= state.quota_with_allowance() ||
          (!in_transaction && stored + bytes <= stored_beyond_quota_max);
 }
 
