@@ -53,13 +53,18 @@ void add_replicated(std::vector<ConfigEntry>& all, const CommandReply& settings)
   }
 }
 
-CommandReply initial_settings(const PortFacts& facts) {
-  return facts.commands.ask_empty({"PARLEY.SETTINGS"});
+/// The settings that the store has. If its cluster version has none yet, a query waits for them.
+CommandReply initial_settings(const PortFacts& facts, SessionHost& host) {
+  const std::uint32_t version = host.cluster_version();
+  const std::unique_ptr<Object> empty = facts.object.clone();
+  if (version >= cluster_version_waits) empty->set_cluster_version(version);
+  return rehearse(*empty, 0, {"PARLEY.SETTINGS"});
 }
 
 std::vector<ConfigEntry> config_entries(const PortFacts& facts, SessionHost& host,
                                         const CommandReply& settings) {
   constexpr const char* durable = "every write is logged in the store of the deployment";
+  constexpr const char* no_caches = "eviction needs a backend with one log, and cluster version 7";
   const ObjectStatus object = host.status().object;
   SlowLog& log = host.slow_log;
   auto& [requests, replies] = host.command_log;
@@ -81,7 +86,8 @@ std::vector<ConfigEntry> config_entries(const PortFacts& facts, SessionHost& hos
       {"maxclients", std::to_string(facts.clients_max), "set [resp] clients_max in the deployment"},
       {"maxmemory", std::to_string(object.memory_quota),
        "set [resp] memory_quota in the deployment"},
-      {"maxmemory-policy", "noeviction", "keys are never evicted"},
+      {"maxmemory-databases", "", no_caches},
+      {"maxmemory-policy", "noeviction", no_caches},
       {"notify-keyspace-events", "",
        "keyspace notifications need a backend with one log, and cluster version 5"},
       {"port", facts.address.substr(facts.address.rfind(':') + 1),
@@ -175,14 +181,14 @@ Words config_query(const PortFacts& facts, SessionHost& host, const Words& words
   if (words.size() < 3 || check_subcommand(words, config_commands)) return {};
   if (equal_words(words[1], "GET")) {
     std::vector<ConfigEntry> replicated;
-    add_replicated(replicated, initial_settings(facts));
+    add_replicated(replicated, initial_settings(facts, host));
     const bool asks = config_get(replicated, words) != CommandReply{CommandReply::Map{}} &&
                       host.cluster_view().is_ready();
     return asks ? Words{"PARLEY.SETTINGS"} : Words{};
   }
   ConfigChanges changes;
   const CommandReply verdict =
-      plan_changes(config_entries(facts, host, initial_settings(facts)), words, changes);
+      plan_changes(config_entries(facts, host, initial_settings(facts, host)), words, changes);
   if (verdict != ok_reply() || changes.replicated.empty()) return {};
   changes.replicated.insert(changes.replicated.begin(), "PARLEY.CONFIGURE");
   return std::move(changes.replicated);
@@ -194,6 +200,8 @@ CommandReply answer_config(const PortFacts& facts, SessionHost& host, const Word
   if (equal_words(words[1], "RESETSTAT")) {
     if (const valkey::Replica* const replica = host.valkey_replica())
       host.expired_before = replica->expired_counts();
+    host.caches_before =
+        cache_status_of(host.replica(), &facts.commands).value_or(CacheStatus{}).counts;
     return host.reset_statistics(), ok_reply();
   }
   if (equal_words(words[1], "REWRITE"))
@@ -210,8 +218,8 @@ CommandReply answer_config(const PortFacts& facts, SessionHost& host, const Word
       stored || (facts.has_shared_state() && config_query(facts, host, words).empty());
   ConfigChanges changes;
   CommandReply verdict = plan_changes(
-      config_entries(facts, host, has_settings ? initial_settings(facts) : CommandReply{}), words,
-      changes);
+      config_entries(facts, host, has_settings ? initial_settings(facts, host) : CommandReply{}),
+      words, changes);
   if (verdict != ok_reply()) return verdict;
   for (const auto& [place, number] : changes.local) *place = number;
   host.tracker.evict();

@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "apps/kv/command_words.h"
+#include "apps/kv/consultation.h"
 #include "apps/kv/own_commands.h"
 #include "apps/kv/reply_encoder.h"
 
@@ -101,6 +102,30 @@ Lines expiry_lines(SessionHost& host) {
   return Lines{}
       .add("expired_keys", now.keys - before.keys)
       .add("expired_fields", now.fields - before.fields);
+}
+
+Lines cache_lines(SessionHost& host, const CacheStatus& caches) {
+  const CacheCounts& now = caches.counts;
+  CacheCounts& before = host.caches_before;
+  // A replica that loads a snapshot counts from zero.
+  if (now.evictions < before.evictions || now.hits < before.hits || now.misses < before.misses ||
+      now.logged_hits < before.logged_hits || now.logged_misses < before.logged_misses)
+    before = {};
+  return Lines{}
+      .add("evicted_keys", now.evictions - before.evictions)
+      .add_if(
+          caches.databases != 0,
+          Lines{}
+              .add("keyspace_hits", now.hits + now.logged_hits - before.hits - before.logged_hits)
+              .add("keyspace_misses",
+                   now.misses + now.logged_misses - before.misses - before.logged_misses));
+}
+
+/// Sidekiq and BullMQ warn unless the policy of their connection is noeviction.
+Lines policy_lines(const CacheStatus& caches, std::uint32_t database) {
+  return Lines{}
+      .add("maxmemory_policy", caches.is_cache(database) ? caches.policy.c_str() : "noeviction")
+      .add_if(caches.databases != 0, Lines{}.add("used_memory_evictable", caches.evictable_bytes));
 }
 
 Lines pause_lines(const ClientPause& pause, Duration now) {
@@ -208,8 +233,9 @@ Lines server_lines(const PortFacts& facts, const PortStatus& now) {
 }
 
 Sections sections_of(const PortFacts& facts, SessionHost& host, const CommandReply& keyspace,
-                     const CommandReply& peers) {
+                     const CommandReply& peers, std::uint32_t database) {
   const PortStatus now = host.status();
+  const auto caches = cache_status_of(host.replica(), &facts.commands).value_or(CacheStatus{});
   const std::uint64_t used = now.object.memory_used.value_or(now.memory_bytes);
   return {
       {"Server", server_lines(facts, now)},
@@ -220,7 +246,7 @@ Sections sections_of(const PortFacts& facts, SessionHost& host, const CommandRep
                      .add("used_memory_rss", now.memory_bytes)
                      .add("maxmemory", now.object.memory_quota)
                      .add("maxmemory_human", human_bytes(now.object.memory_quota))
-                     .add("maxmemory_policy", "noeviction")
+                     .add_if(true, policy_lines(caches, database))
                      .add("lazyfree_pending_objects", "0")},
       {"Persistence", Lines{}
                           .add("loading", "0")
@@ -233,7 +259,7 @@ Sections sections_of(const PortFacts& facts, SessionHost& host, const CommandRep
            .add("total_error_replies", now.errors_total)
            .add("rejected_connections", now.refused_clients_total)
            .add_if(facts.like_valkey, expiry_lines(host))
-           .add("evicted_keys", std::uint64_t{0})
+           .add_if(true, cache_lines(host, caches))
            .add("pubsub_channels", host.subscriptions.count(Subscriptions::channels))
            .add("pubsub_patterns", host.subscriptions.count(Subscriptions::patterns))
            .add("pubsubshard_channels", host.subscriptions.count(Subscriptions::shard_channels))
@@ -282,11 +308,11 @@ CommandReply client_counts(SessionHost& host) {
                           number_reply(host.subscriptions.clients().size())}};
 }
 
-std::string info_text(const PortFacts& facts, SessionHost& host, const CommandReply& keyspace,
-                      const Words& words, const CommandReply& peers) {
+std::string info_text(const PortFacts& facts, SessionHost& host, const Consultation& asked,
+                      const CommandReply& keyspace, std::uint32_t database) {
   std::string out;
-  for (const auto& [name, lines] : sections_of(facts, host, keyspace, peers)) {
-    if (!asks_for_section(words, name)) continue;
+  for (const auto& [name, lines] : sections_of(facts, host, keyspace, asked.peers, database)) {
+    if (!asks_for_section(asked.words, name)) continue;
     out += (out.empty() ? "# " : "\r\n# ") + std::string{name} + "\r\n" + lines.text();
   }
   return out;

@@ -9,6 +9,8 @@
 
 namespace parley::resp {
 
+struct Consultation;
+
 /// The version of Redis whose form of the commands is served.
 inline const char* redis_version_of(const PortFacts& facts) {
   return facts.like_valkey ? valkey::redis_version : "7.0.0";
@@ -16,10 +18,10 @@ inline const char* redis_version_of(const PortFacts& facts) {
 
 /// Whether the words of INFO ask for that section.
 bool asks_for_section(const Words& words, std::string_view section);
-/// The sections that the words of INFO ask for, in the form of Redis. `keyspace` is the reply
-/// to PARLEY.KEYSPACE, and `peers` is an array of the other nodes' client_counts.
-std::string info_text(const PortFacts& facts, SessionHost& host, const CommandReply& keyspace,
-                      const Words& words, const CommandReply& peers = {});
+/// The sections that INFO asks for, in the form of Redis. `keyspace` is the reply to
+/// PARLEY.KEYSPACE, and `database` is that of the connection.
+std::string info_text(const PortFacts& facts, SessionHost& host, const Consultation& asked,
+                      const CommandReply& keyspace, std::uint32_t database);
 /// How many clients of this node are connected, blocked, tracking and subscribed.
 CommandReply client_counts(SessionHost& host);
 

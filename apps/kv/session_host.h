@@ -28,6 +28,7 @@
 #include "apps/kv/subscriptions.h"
 #include "apps/kv/tracking/key_tracker.h"
 #include "apps/kv/waiters.h"
+#include "apps/service/cache_inquiry.h"
 #include "apps/service/capabilities.h"
 #include "apps/service/data_commands.h"
 #include "apps/service/object_status.h"
@@ -225,6 +226,7 @@ class SessionHost {
   ScriptCache scripts;
   CommandStatistics statistics;
   valkey::ExpiredCounts expired_before;                     ///< The last CONFIG RESETSTAT.
+  CacheCounts caches_before;                                ///< Likewise.
   std::map<std::string_view, std::int64_t> encoding_hints;  ///< Of CONFIG SET.
   /// Each download of an RDB file holds a copy, so its use count counts them.
   std::shared_ptr<void> download_token = std::make_shared<char>();

@@ -59,8 +59,7 @@ CommandReply Session::info_reply(const Consultation& asked) {
   const bool is_known = keyspace && std::holds_alternative<CommandReply::Array>(keyspace->value);
   const Object* const replica = host_.replica();
   if (!is_known && replica != nullptr) keyspace = local_keyspace(*replica, facts_.commands);
-  return {"txt:" +
-              info_text(facts_, host_, keyspace.value_or(CommandReply{}), asked.words, asked.peers),
+  return {"txt:" + info_text(facts_, host_, asked, keyspace.value_or(CommandReply{}), database_),
           CommandReply::Shape::Verbatim};
 }
 

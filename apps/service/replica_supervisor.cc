@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/service/cache_inquiry.h"
+#include "apps/service/cache_upkeep.h"
 #include "apps/service/comparison/result_check.h"
 #include "apps/service/comparison/state_comparison.h"
 #include "apps/service/disk/space_gate.h"
@@ -55,6 +57,7 @@ ReplicaSupervisor::~ReplicaSupervisor() = default;
 void ReplicaSupervisor::stop() {
   timer_->cancel();
   if (comparison_ != nullptr) comparison_->stop();
+  if (caches_ != nullptr) caches_->stop();
 }
 
 bool ReplicaSupervisor::follow_tables() {
@@ -94,6 +97,10 @@ void ReplicaSupervisor::start() {
     partitions_ = PartitionUpkeep::of(*this, parts_.driver, parts_.tables);
   if (sweeper_ == nullptr && engine().marks() != nullptr)
     sweeper_ = std::make_shared<UploadSweeper>();
+  // A Byzantine replica makes no calls, and no other node could check its choice of keys.
+  if (caches_ == nullptr && has_quota() && !is_byzantine() && engine().marks() != nullptr &&
+      may_have_caches(parts_.targets.of(route_.id).commands()))
+    caches_ = std::make_unique<CacheUpkeep>(*this, parts_.driver, parts_.self);
   if (census_ == nullptr && is_byzantine()) {
     const PrincipalSet& replicas = route_.membership->members;
     census_ = std::make_unique<VersionCensus>(parts_.self, replicas, route_.hosts - replicas);
@@ -186,6 +193,7 @@ void ReplicaSupervisor::on_timer() {
   if (comparison_ != nullptr) comparison_->poll();
   if (partitions_ != nullptr) partitions_->poll();
   if (sweeper_ != nullptr) sweeper_->poll(parts_.driver, route_.id, parts_.self);
+  if (caches_ != nullptr) caches_->poll();
   send_reports(now, membership->members);
   report_time(now);
   parts_.driver.on_supervised(*this);

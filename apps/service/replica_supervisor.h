@@ -21,6 +21,7 @@
 
 namespace parley {
 
+class CacheUpkeep;
 class ObjectEngine;
 class PartitionUpkeep;
 class ResultCheck;
@@ -118,6 +119,7 @@ class ReplicaSupervisor {
   std::shared_ptr<UploadSweeper> sweeper_;
   std::unique_ptr<VersionCensus> census_;  ///< Only under a Byzantine backend.
   std::unique_ptr<PartitionUpkeep> partitions_;
+  std::unique_ptr<CacheUpkeep> caches_;  ///< Null unless the object may have caches and a leader.
   SpaceGate* space_ = nullptr;
   Duration next_reports_at_{};
   Duration next_clock_at_{};

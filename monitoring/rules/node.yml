@@ -368,7 +368,7 @@ groups:
       - alert: ParleyMemoryQuotaNear
         expr: >-
           max without (condition, effect, exported_instance) (label_replace(instance:parley_condition:current{condition="quota_near"}, "object", "$1", "exported_instance", "(.*)"))
-          or parley_kv_memory_used_bytes / (parley_kv_memory_quota_bytes > 0) > 0.9
+          or (parley_kv_memory_used_bytes - parley_kv_memory_evictable_bytes or parley_kv_memory_used_bytes) / (parley_kv_memory_quota_bytes > 0) > 0.9
         for: 1m
         labels: { severity: warning }
         annotations:

@@ -96,8 +96,8 @@ constexpr ConditionRule rules_by_kind[] = {
     // The certificate of a link or of a Redis port has expired.
     {ConditionKind::CertificateExpired, "certificate_expired", ConditionEffect::Degraded,
      "Renew the certificate, and reload the node."},
-    // An object uses over 90 percent of its memory quota, and has refused writes within the last
-    // minute.
+    // Data that cannot be evicted uses over 90 percent of an object's memory quota, and the object
+    // has refused writes within the last minute.
     {ConditionKind::QuotaFull, "quota_full", ConditionEffect::Degraded,
      "Delete keys, or raise [resp] memory_quota."},
     // A Redis port has reached `clients_max`, has run out of file descriptors, or has refused a
@@ -131,7 +131,7 @@ constexpr ConditionRule rules_by_kind[] = {
     // The nodes run different releases of Parley.
     {ConditionKind::VersionsDiffer, "versions_differ", ConditionEffect::Warning,
      "Finish the upgrade, one node at a time."},
-    // An object uses over 90 percent of its memory quota.
+    // Data that cannot be evicted uses over 90 percent of an object's memory quota.
     {ConditionKind::QuotaNear, "quota_near", ConditionEffect::Warning,
      "Delete keys, or raise [resp] memory_quota."},
     // The snapshots of an object's replicas differ, so their states may differ too.

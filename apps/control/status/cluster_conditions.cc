@@ -34,7 +34,7 @@ void add_listed(Conditions& out, ConditionKind kind, const char* before,
 }
 
 bool is_near_quota(const InstanceStatus& instance) {
-  return instance.quota_bytes > 0 && instance.quota_used_bytes > instance.quota_bytes / 10 * 9;
+  return instance.quota_bytes > 0 && unevictable_bytes(instance) > instance.quota_bytes / 10 * 9;
 }
 
 void warn_of_node(const std::string& node, const NodeReport& report, Conditions& out) {
@@ -197,7 +197,7 @@ void add_service_faults(const ClusterStatus& status, Conditions& out) {
     // A store stops growing just below its quota, so its size alone does not show that it is full.
     // Nor does -OOM alone, which is also the reply to an oversized command.
     if (!is_near_quota(instance) || instance.is_spare()) continue;
-    if (has_refused || instance.quota_used_bytes >= instance.quota_bytes) {
+    if (has_refused || unevictable_bytes(instance) >= instance.quota_bytes) {
       out.push_back({ConditionKind::QuotaFull, instance.name,
                      "Object " + instance.name + " refuses writes at its memory quota."});
     }

@@ -6,6 +6,7 @@
 // The field names are those of the JSON; status.d.ts declares them for the page.
 #pragma once
 
+#include <algorithm>
 #include <cstdint>
 #include <map>
 #include <optional>
@@ -99,6 +100,23 @@ struct Addresses {
   std::string http{};
 };
 
+/// The cache databases of a store. The counts begin when a replica is loaded.
+struct Caches {
+  bool exist = false;
+  std::uint64_t evictable_bytes = 0;  ///< A part of `quota_used_bytes`.
+  std::uint64_t evictions = 0;
+  std::uint64_t hits = 0;  ///< Of the reads that one replica executes. A summary adds them up.
+  std::uint64_t misses = 0;
+  std::uint64_t logged_hits = 0;  ///< Of the reads that every replica executes.
+  std::uint64_t logged_misses = 0;
+};
+
+/// The part of the quota that eviction cannot free, of an InstanceView or an InstanceStatus.
+std::uint64_t unevictable_bytes(const auto& instance) {
+  return instance.quota_used_bytes -
+         std::min(instance.quota_used_bytes, instance.caches.evictable_bytes);
+}
+
 /// An object or a program, as one node sees it.
 struct InstanceView {
   std::string name{};
@@ -121,6 +139,7 @@ struct InstanceView {
   std::uint64_t vacancies = 0;           ///< How many members the object has fewer than it should.
   std::int64_t keys = -1;                ///< -1: unknown.
   bool has_conflict = false;             ///< The node's entries contradict those of a peer.
+  Caches caches{};
 };
 
 struct NodeReport {
@@ -204,6 +223,7 @@ struct InstanceStatus {
   Tolerance tolerance{};
   std::uint64_t vacancies = 0;
   std::int64_t keys = -1;
+  Caches caches{};
 
   /// NAME#NUMBER is the other instance of a handover, which clients do not depend on.
   bool is_spare() const { return name.find('#') != std::string::npos; }

@@ -12,6 +12,7 @@
 #include "apps/control/status/cluster_conditions.h"
 #include "apps/control/status/configuration.h"
 #include "apps/control/status/summary.h"
+#include "apps/service/cache_inquiry.h"
 #include "apps/service/comparison/state_comparison.h"
 #include "apps/service/key_count.h"
 #include "core/kernel/dapp_factory.h"
@@ -207,6 +208,12 @@ dashboard::InstanceView StatusReporter::view_of_instance(const InstanceRoute& ro
     if (status.memory_used && status.memory_quota > 0) {
       view.quota_bytes = status.memory_quota;
       view.quota_used_bytes = *status.memory_used;
+    }
+    if (const auto caches = local_cache_status(environment_.service(), route.id)) {
+      const CacheCounts& counts = caches->counts;
+      view.caches = {
+          caches->databases != 0, caches->evictable_bytes, counts.evictions,    counts.hits,
+          counts.misses,          counts.logged_hits,      counts.logged_misses};
     }
   }
   return view;

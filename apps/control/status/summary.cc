@@ -68,10 +68,15 @@ void add_view(InstanceStatus& instance, const std::string& node, const InstanceV
   }
   if (view.available) instance.vacancies = std::max(instance.vacancies, view.vacancies);
   if (view.keys >= 0 && (leads || instance.keys < 0)) instance.keys = view.keys;
+  const std::uint64_t hits = instance.caches.hits + view.caches.hits;
+  const std::uint64_t misses = instance.caches.misses + view.caches.misses;
   if (view.quota_bytes > 0 && (leads || instance.quota_bytes == 0)) {
     instance.quota_bytes = view.quota_bytes;
     instance.quota_used_bytes = view.quota_used_bytes;
+    instance.caches = view.caches;
   }
+  instance.caches.hits = hits;
+  instance.caches.misses = misses;
   add_comparison(instance, node, view.comparison);
   add_firings(instance.firings, view.firings);
   add_groups(instance.groups, view.groups);
@@ -104,6 +109,7 @@ void keep_corroborated(InstanceStatus& instance, const std::vector<NodeStatus>& 
   instance.follower_lag.clear();
   instance.vacancies = 0;
   instance.keys = -1;
+  instance.caches = {};
   for (const auto& each : views) {
     const InstanceView& view = *each.second;
     const auto names_leader = [&](const InstanceView& other) {
@@ -118,12 +124,13 @@ void keep_corroborated(InstanceStatus& instance, const std::vector<NodeStatus>& 
     if (view.keys > instance.keys && is_corroborated(has_as_many)) instance.keys = view.keys;
     const auto uses_as_much = [&](const InstanceView& other) {
       return other.quota_bytes == view.quota_bytes &&
-             other.quota_used_bytes >= view.quota_used_bytes;
+             unevictable_bytes(other) >= unevictable_bytes(view);
     };
-    if (view.quota_used_bytes >= instance.quota_used_bytes && view.quota_bytes > 0 &&
+    if (unevictable_bytes(view) >= unevictable_bytes(instance) && view.quota_bytes > 0 &&
         is_corroborated(uses_as_much)) {
       instance.quota_bytes = view.quota_bytes;
       instance.quota_used_bytes = view.quota_used_bytes;
+      instance.caches = view.caches;
     }
   }
   for (const auto& [node, view] : views) {

@@ -18,6 +18,16 @@ export interface Firings { transition: string; count: number }
 export interface GroupMember { host: string; position: number; full: boolean }
 export interface Group { level: number; position: number; epoch: number; members: GroupMember[] }
 
+export interface Caches {
+  exist: boolean;
+  evictable_bytes: number;
+  evictions: number;
+  hits: number;
+  misses: number;
+  logged_hits: number;
+  logged_misses: number;
+}
+
 interface InstanceFigures {
   name: string;
   available: boolean;
@@ -31,6 +41,7 @@ interface InstanceFigures {
   tolerance: { failures: number; assumes_majorities: boolean; limited_by: string };
   vacancies: number;
   keys: number;
+  caches: Caches;
 }
 
 export interface InstanceView extends InstanceFigures {

@@ -70,10 +70,13 @@ NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(BackupAge, object, exists, is_la
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(ConditionView, name, effect, node, instance, detail,
                                                 remedy)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Addresses, link, redis, http)
+NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Caches, exist, evictable_bytes, evictions, hits,
+                                                misses, logged_hits, logged_misses)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(InstanceView, name, role, available, leads, term,
                                                 follower_lag, quota_used_bytes, quota_bytes,
                                                 firings, groups, leader, upgrade, comparison,
-                                                tolerance, relies_on, vacancies, keys, has_conflict)
+                                                tolerance, relies_on, vacancies, keys, has_conflict,
+                                                caches)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(
     NodeReport, version, config_hash, uptime_seconds, unready_because, serves_clients, clients,
     memory_resident_bytes, memory_limit_bytes, data_bytes, disk_free_bytes, disk_total_bytes,
@@ -104,7 +107,7 @@ void from_json(const nlohmann::json& in, NodeStatus& node) {
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(InstanceStatus, name, kind, plugins, available,
                                                 leader, term, follower_lag, quota_used_bytes,
                                                 quota_bytes, firings, groups, clients, faulty_max,
-                                                comparison, tolerance, vacancies, keys)
+                                                comparison, tolerance, vacancies, keys, caches)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(RouteStage, disseminator, escalate_after)
 NLOHMANN_DEFINE_TYPE_NON_INTRUSIVE_WITH_DEFAULT(Route, instance, from, to, link, mechanisms,
                                                 non_repudiation, dissemination)

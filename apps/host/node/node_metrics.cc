@@ -21,6 +21,7 @@
 #include "apps/host/node/service_host.h"
 #include "apps/host/node/stored_proofs.h"
 #include "apps/host/os/metrics.h"
+#include "apps/service/cache_inquiry.h"
 #include "apps/service/key_count.h"
 #include "core/kernel/kernel_notes.h"
 #include "core/objects/engine_notes.h"
@@ -251,6 +252,42 @@ void add_peer_probes(MetricsText& out, const Tables& tables, const NodeHealth& h
   }
 }
 
+void add_cache_metrics(MetricsText& out, ObjectService& objects) {
+  std::vector<std::pair<std::string, CacheStatus>> stores;
+  for (const auto& supervisor : objects.supervisors()) {
+    const InstanceRoute& route = supervisor->route();
+    if (auto caches = local_cache_status(objects, route.id))
+      stores.emplace_back(route.name, *std::move(caches));
+  }
+  for (const auto& [name, caches] : stores) {
+    out.gauge("parley_kv_memory_evictable_bytes",
+              "The part of parley_kv_memory_used_bytes that eviction can free.", {{"object", name}},
+              number(caches.evictable_bytes));
+  }
+  for (const auto& [name, caches] : stores) {
+    out.counter("parley_kv_evicted_keys_total",
+                "Keys evicted from cache databases. Every replica counts each one.",
+                {{"object", name}}, number(caches.counts.evictions));
+  }
+  const auto add_reads = [&](const char* metric, const char* help,
+                             std::uint64_t CacheCounts::*local,
+                             std::uint64_t CacheCounts::*logged) {
+    for (const auto& [name, caches] : stores) {
+      out.counter(metric, help, {{"object", name}, {"read", "local"}},
+                  number(caches.counts.*local));
+      out.counter(metric, help, {{"object", name}, {"read", "logged"}},
+                  number(caches.counts.*logged));
+    }
+  };
+  add_reads("parley_kv_cache_hits_total",
+            "Keys that reads found in cache databases. Every replica counts a logged read, which "
+            "is one in a transaction or pipeline that writes.",
+            &CacheCounts::hits, &CacheCounts::logged_hits);
+  add_reads("parley_kv_cache_misses_total",
+            "Keys that reads did not find in cache databases, counted like the hits.",
+            &CacheCounts::misses, &CacheCounts::logged_misses);
+}
+
 void add_object_figures(MetricsText& out, ObjectService& objects, const NodeHealth& health) {
   const Tables& tables = objects.tables();
   for (const InstanceRoute& route : tables.instances) {
@@ -268,6 +305,7 @@ void add_object_figures(MetricsText& out, ObjectService& objects, const NodeHeal
       out.gauge("parley_kv_keys", "Keys in this node's replica.", {{"object", route.name}},
                 number(*keys));
   }
+  add_cache_metrics(out, objects);
 }
 
 }  // namespace

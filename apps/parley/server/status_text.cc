@@ -184,8 +184,10 @@ std::string instances_text(const ClusterStatus& status) {
   std::vector<TextRow> firings{{"INSTANCE", "TRANSITION", "FIRINGS"}};
   std::vector<TextRow> groups{{"HIERARCHY", "LEVEL", "GROUP", "MEMBERS (LEADER FIRST)"}};
   for (const InstanceStatus& instance : status.instances) {
-    const std::string quota =
+    std::string quota =
         rounded_bytes(instance.quota_used_bytes) + " of " + rounded_bytes(instance.quota_bytes);
+    if (instance.caches.exist)
+      quota += ", " + rounded_bytes(instance.caches.evictable_bytes) + " evictable";
     rows.push_back({instance.name, instance.kind, availability_of(instance),
                     instance.leader.empty() ? "-" : instance.leader,
                     dashboard::tolerance_in_words(instance.tolerance),

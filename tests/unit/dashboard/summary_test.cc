@@ -132,6 +132,18 @@ TEST(SummaryTest, AFullQuotaOrAnExpiredCertificateIsNotHealthy) {
   }
 }
 
+TEST(SummaryTest, AFullCacheIsNoFaultAndItsLocalReadsAreAddedUp) {
+  InstanceView view{.available = true, .quota_used_bytes = 100, .quota_bytes = 100};
+  view.caches = {.exist = true, .evictable_bytes = 20, .evictions = 5, .hits = 7, .logged_hits = 3};
+  const ClusterStatus status =
+      summarized({node("r1", NodeState::Ready, view), node("r2", NodeState::Ready, view)});
+  EXPECT_EQ(status.health, ClusterHealth::Healthy) << status.summary;
+  EXPECT_EQ(std::ranges::count(status.conditions, "quota_near", &ConditionView::name), 0);
+  const Caches& caches = status.instances.at(0).caches;
+  EXPECT_EQ((std::vector{caches.evictions, caches.hits, caches.logged_hits}),
+            (std::vector<std::uint64_t>{5, 14, 3}));
+}
+
 TEST(SummaryTest, ASecondObserverFillsTheGapsOfTheFirst) {
   ClusterStatus status = summarized({node("r1", NodeState::Ready), {.name = "r2"}});
   EXPECT_EQ(status.health, ClusterHealth::Degraded);

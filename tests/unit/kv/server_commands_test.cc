@@ -58,6 +58,30 @@ TEST_F(ServerCommandsTest, ConfigSetRefusesWhatWouldHaveNoEffect) {
   EXPECT_THAT(say(0, "CONFIG FROB"), StartsWith("-ERR unknown subcommand"));
 }
 
+class CacheCommandsTest : public test::SessionNode {
+ protected:
+  CacheCommandsTest() : SessionNode(kv::version_with_eviction) {}
+};
+
+TEST_F(CacheCommandsTest, InfoReportsThePolicyOfTheConnectionsDatabaseAndTheReadsOfCaches) {
+  EXPECT_THAT(say(0, "INFO"), AllOf(HasSubstr("evicted_keys:0"), Not(HasSubstr("keyspace_hits"))));
+  EXPECT_THAT(say(0, "CONFIG SET maxmemory-policy allkeys-lfu"), HasSubstr("maxmemory-databases"));
+  EXPECT_EQ(say(0, "CONFIG SET maxmemory-databases 1 maxmemory-policy allkeys-lfu"), "+OK");
+  EXPECT_THAT(say(0, "CONFIG GET maxmemory-policy"), HasSubstr("allkeys-lfu"));
+  EXPECT_THAT(say(0, "GET a; INFO memory"), HasSubstr("maxmemory_policy:noeviction"));
+  say(1, "SELECT 1; SET a 1");
+  say(1, "MGET a b c");
+  EXPECT_THAT(say(1, "INFO"), AllOf(HasSubstr("allkeys-lfu used_memory_evictable:98 "),
+                                    HasSubstr("keyspace_hits:1 keyspace_misses:2 ")));
+  EXPECT_THAT(say(1, "CONFIG RESETSTAT; INFO stats"), HasSubstr("hits:0 keyspace_misses:0 "));
+}
+
+TEST_F(ServerCommandsTest, BelowItsClusterVersionOnlyNoEvictionIsAccepted) {
+  raise_to_version_5();
+  EXPECT_EQ(say(0, "CONFIG SET maxmemory-policy noeviction"), "+OK");
+  EXPECT_THAT(say(0, "CONFIG SET maxmemory-databases 1"), HasSubstr("cluster version 7"));
+}
+
 TEST_F(ServerCommandsTest, TheSlowLogKeepsSlowCommandsWithoutPasswords) {
   say(0, "SET fast 1");
   call_takes = 20ms;

@@ -76,6 +76,16 @@ function backupLine({ nodes }, { name, kind }) {
 }
 
 /** @param {InstanceStatus} instance @returns {Child[]} */
+function cacheLine({ caches }) {
+  if (!caches.exist) return [];
+  const hits = caches.hits + caches.logged_hits;
+  const misses = caches.misses + caches.logged_misses;
+  const rate = hits + misses === 0 ? '' : ` (${Math.round(100 * hits / (hits + misses))}%)`;
+  return [element('p', 'caption', `Caches: ${bytes(caches.evictable_bytes)} evictable, `
+    + `${count(hits)} hits${rate}, ${count(misses)} misses, ${count(caches.evictions)} evictions`)];
+}
+
+/** @param {InstanceStatus} instance @returns {Child[]} */
 function toleranceBadge({ available, tolerance }) {
   const { failures, assumes_majorities: assumes, limited_by: limit } = tolerance;
   if (!available || failures < 0) return [];
@@ -103,8 +113,11 @@ export function instanceCard(status, instance) {
   if (instance.keys >= 0) heading.append(muted(`Keys: ${count(instance.keys)}`));
   if (quota > 0) {
     const text = [muted('Memory quota: '), bytes(used), muted(` of ${bytes(quota)}`)];
-    heading.append(element('div', 'quota', usage(text, used / quota)));
+    // A cache is meant to be full, so the bar shows what eviction cannot free.
+    const kept = Math.max(used - instance.caches.evictable_bytes, 0);
+    if (instance.caches.exist) text.push(muted(`, ${bytes(kept)} not evictable`));
+    heading.append(element('div', 'quota', usage(text, kept / quota)));
   }
-  return element('div', 'card', heading, ...comparisonLine(instance),
+  return element('div', 'card', heading, ...cacheLine(instance), ...comparisonLine(instance),
     ...backupLine(status, instance), ...firingBars(instance), ...hierarchyBoxes(status, instance));
 }

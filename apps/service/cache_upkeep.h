@@ -1,0 +1,43 @@
+// SPDX-License-Identifier: Apache-2.0
+//
+// Keeps some space free in the cache databases. The leader asks its replica which keys are least
+// worth keeping, and logs their eviction. A follower logs which keys it has served, so that the
+// leader, and any later one, counts those reads too. A call that is lost only lowers the hit rate,
+// because the store itself evicts when a write needs the space. Pure: its driver supplies every
+// input.
+#pragma once
+
+#include <memory>
+
+#include "apps/service/service_driver.h"
+
+namespace parley {
+
+class CacheUpkeep {
+ public:
+  /// The references outlive it, and it lives as long as the driver runs tasks.
+  CacheUpkeep(ReplicaSupervisor& supervisor, ServiceDriver& driver, PrincipalId self)
+      : supervisor_(supervisor), driver_(driver), self_(self) {}
+
+  /// To be called in each round of the supervisor.
+  void poll();
+  /// Makes no further call until the next `poll`.
+  void stop();
+
+ private:
+  bool leads() const;
+  void review();
+  void on_answer();
+
+  ReplicaSupervisor& supervisor_;
+  ServiceDriver& driver_;
+  PrincipalId self_;
+  Duration next_poll_at_{};
+  /// Until then it polls by its own timer, because writes fill the free space between two rounds.
+  Duration busy_until_{};
+  bool is_calling_ = false;
+  bool is_stopped_ = false;
+  std::unique_ptr<ServiceDriver::Timer> timer_;  ///< Null until the first call.
+};
+
+}  // namespace parley
