@@ -16,6 +16,9 @@ namespace {
 constexpr std::uint64_t small_quota = std::uint64_t{8} << 10;
 constexpr std::uint64_t ample_quota = std::uint64_t{1} << 30;
 constexpr std::uint64_t scenarios_per_client_max = 16;
+constexpr std::uint64_t cache_scenarios_per_client = 5;
+/// A scenario leaves less than 250 bytes of durable data.
+constexpr std::uint64_t cache_quota_per_client = 500 * cache_scenarios_per_client;
 constexpr std::uint64_t runs_per_idle_run = 6;
 constexpr std::size_t audits_per_pipeline_max = 64;
 /// Calls that their clients have abandoned may still take effect meanwhile.
@@ -27,9 +30,10 @@ struct CheckText {
   const char* name;
   const char* unit;
   const char* why_not;
+  bool needs_cache = false;
 };
 /// In the order of RedisCheck.
-constexpr std::array<CheckText, 12> redis_checks{{
+constexpr auto redis_checks = std::to_array<CheckText>({
     {"redis_pipeline_prefix", "command", "no pipeline was sent"},
     {"redis_watch", "transaction", "no transaction was answered"},
     {"redis_key_lifetime", "key", "no key with a deadline was written and read"},
@@ -42,7 +46,19 @@ constexpr std::array<CheckText, 12> redis_checks{{
     {"redis_user_rules", "command", "no user was created"},
     {"redis_invalidation", "key", "no tracked key was changed"},
     {"redis_client_control", "command", "no CLIENT UNBLOCK or PAUSE was confirmed"},
-}};
+    {"redis_durable_kept", "key", "no durable key was written beside a cache", true},
+    {"redis_cache_read", "reply", "no read of a cache was answered", true},
+    {"redis_cache_room", "command", "no write was answered while there was a cache", true},
+});
+
+bool has_cache(const WorkloadPlan& workload) {
+  return workload.variant == "cache";
+}
+
+std::span<const NamedScenario> scenarios_of(const WorkloadPlan& workload) {
+  if (has_cache(workload)) return cache_scenarios;
+  return all_scenarios;
+}
 
 /// The most advanced correct replica, if all run and the gateway has received all its events.
 std::optional<PrincipalId> replica_known_to(PrincipalId gateway, const World& world,
@@ -91,14 +107,17 @@ std::vector<std::string> RedisWorkload::skipped(const WorkloadPlan& workload,
     if (!capabilities.has(needed))
       lines.push_back("redis: skipped " + what + ": " + capabilities.refusal(needed));
   };
-  for (const NamedScenario& scenario : all_scenarios)
+  for (const NamedScenario& scenario : scenarios_of(workload))
     add(std::string{"the scenario "} + scenario.name, scenario.needs);
   add("EVAL", Capability::Scripts);
   add("PARLEY.CALL ID", Capability::RequestIds);
   return lines;
 }
 
-std::uint64_t RedisWorkload::quota_of(std::uint64_t seed, bool may_fill) {
+std::uint64_t RedisWorkload::quota_of(const WorkloadPlan& workload, std::uint64_t seed,
+                                      bool may_fill) {
+  if (has_cache(workload) && may_fill)
+    return small_quota / 2 + cache_quota_per_client * workload.clients;
   return may_fill && Prng{seed ^ 0x71756F7461}.below(4) == 0 ? small_quota : ample_quota;
 }
 
@@ -118,9 +137,10 @@ RedisWorkload::RedisWorkload(World& world, SimulatedHosts& hosts, const Tables& 
 /// Each run has its own mix and number of scenarios.
 void RedisWorkload::begin(const Plan& plan) {
   std::vector<decltype(mix_)::value_type> extras;
-  for (const NamedScenario& scenario : all_scenarios) {
+  for (const NamedScenario& scenario : scenarios_of(plan_)) {
     if (has(scenario.needs)) (scenario.is_extra ? extras : mix_).push_back(scenario.run);
   }
+  if (has_cache(plan_)) return begin_with_cache(plan);
   // The CLIENT UNPAUSE of run_long_pause would end their pauses too.
   if (plan_.variant == long_pause_variant) std::erase(extras, &run_client_control);
   const std::size_t kept = 1 + below(mix_.size());
@@ -149,6 +169,19 @@ void RedisWorkload::begin(const Plan& plan) {
   if (plan_.variant == long_pause_variant)
     after(draw_delay(healed), [this] { run_long_pause(*this); });
   // The store must take a write again, whatever the scenarios have left to read.
+  audit({"DEL", "progress"}, [](const FlatReply&) {});
+}
+
+/// Every run has the whole mix, and a bounded number of scenarios, so that the durable keys fit.
+void RedisWorkload::begin_with_cache(const Plan& plan) {
+  const std::uint32_t last = plan_.ticks.to == 0 ? plan.hurt_ticks : plan_.ticks.to;
+  for (std::uint64_t i = 0; i < plan_.clients * cache_scenarios_per_client; ++i) {
+    const Duration at =
+        i < plan_.clients
+            ? plan.tick * plan.hurt_ticks + draw_delay(2s)
+            : plan.tick * prng_.between(plan_.ticks.from, std::max(plan_.ticks.from, last));
+    after(at, [this, scenario = mix_[i % mix_.size()]] { scenario(*this); });
+  }
   audit({"DEL", "progress"}, [](const FlatReply&) {});
 }
 
@@ -233,6 +266,13 @@ SimulatedClient& RedisWorkload::connect(std::uint64_t lot) {
   return client;
 }
 
+SimulatedPort* RedisWorkload::port_with_replica() {
+  for (auto& [node, port] : ports_) {
+    if (port.replica() != nullptr) return &port;
+  }
+  return nullptr;
+}
+
 void RedisWorkload::send(const std::vector<Words>& commands, SimulatedClient::Done done) {
   SimulatedClient& client = connect();
   client.send(commands, draw_timeout(),
@@ -281,6 +321,7 @@ void RedisWorkload::expect(RedisCheck check, bool holds,
 void RedisWorkload::add_tallies(const std::string& disabled,
                                 std::vector<CheckTally>& tallies) const {
   for (std::size_t i = 0; i < redis_checks.size(); ++i) {
+    if (redis_checks[i].needs_cache && !has_cache(plan_)) continue;
     const auto found = evaluations_.find(static_cast<RedisCheck>(i));
     tallies.push_back(
         {.name = redis_checks[i].name,

@@ -31,6 +31,9 @@ enum class RedisCheck : std::uint8_t {
   UserRules,
   Invalidation,
   ClientControl,
+  DurableKept,
+  CacheRead,
+  CacheRoom,
 };
 
 class RedisWorkload {
@@ -43,7 +46,7 @@ class RedisWorkload {
   /// One line for each scenario or form of command that the backend lacks a capability for.
   static std::vector<std::string> skipped(const WorkloadPlan& workload, const Tables& tables);
   /// What the nodes of that run offer: in some runs so little that the store fills up.
-  static std::uint64_t quota_of(std::uint64_t seed, bool may_fill);
+  static std::uint64_t quota_of(const WorkloadPlan& workload, std::uint64_t seed, bool may_fill);
 
   /// The references outlive it. Precondition: object_of has a result.
   RedisWorkload(World& world, SimulatedHosts& hosts, const Tables& tables,
@@ -90,6 +93,8 @@ class RedisWorkload {
   SimulatedClient& connect() { return connect(prng_.next()); }
   /// At one instant, equal lots choose the same node.
   SimulatedClient& connect(std::uint64_t lot);
+  /// Null if no running node has a replica that follows the log.
+  SimulatedPort* port_with_replica();
   /// Sends the pipeline over a connection of its own.
   void send(const std::vector<Words>& commands, SimulatedClient::Done done);
   /// Passes the reply to a final read to `check`.
@@ -99,6 +104,7 @@ class RedisWorkload {
   void on_exchange_ended();
 
  private:
+  void begin_with_cache(const Plan& plan);
   void read_audits();
 
   World& world_;

@@ -42,6 +42,16 @@ void run_client_control(RedisWorkload& workload);
 /// variant `long_pause`.
 void run_long_pause(RedisWorkload& workload);
 
+// The scenarios of the `cache` workload, each of which also checks that no write gets OOM.
+/// A key of a durable database outlasts a full cache.
+void run_durable_key(RedisWorkload& workload);
+/// A read of a cache returns the latest value, or nil.
+void run_cached_value(RedisWorkload& workload);
+/// No key is evicted within a transaction or a script.
+void run_cache_transaction(RedisWorkload& workload);
+/// A client that tracks a key gets an invalidation when it is evicted.
+void run_cache_tracking(RedisWorkload& workload);
+
 struct NamedScenario {
   const char* name;
   Scenario run;
@@ -61,6 +71,31 @@ inline constexpr auto all_scenarios = std::to_array<NamedScenario>({
     {"tracking", run_tracking, Capability::Events, true},
     {"client_control", run_client_control, Capability::Events, true},
 });
+
+/// The mix of the `cache` workload. Its last two stand for the applications beside the cache.
+inline constexpr auto cache_scenarios = std::to_array<NamedScenario>({
+    {"durable_key", run_durable_key, Capability::WholeState},
+    {"cached_value", run_cached_value, Capability::WholeState},
+    {"cache_transaction", run_cache_transaction, Capability::WholeState},
+    {"cache_tracking", run_cache_tracking, Capability::Events},
+    {"lock", run_lock, Capability::Log},
+    {"workers", run_workers, Capability::Events},
+});
+
+/// A client that tracks keys, and the connection that gets its invalidations.
+struct TrackingClients {
+  SimulatedClient& reader;
+  SimulatedClient& listener;
+};
+using OnTracked = std::function<void(TrackingClients clients, const FlatReply& read)>;
+/// Reads the key with tracking on. If `database` is not empty, the reader selects it first.
+void track_key(RedisWorkload& workload, const std::string& key, const std::string& database,
+               const OnTracked& next);
+/// Sends the commands from another client, and closes both tracking clients. If the last reply
+/// shows that the key has changed, the listener must get an invalidation.
+void expect_invalidation_after(RedisWorkload& workload, const std::string& key,
+                               TrackingClients clients, std::vector<Words> commands,
+                               const std::function<bool(const FlatReply&)>& shows_change);
 
 /// The command in a random form that the backend supports: as it is, in a script, in a transaction,
 /// or by PARLEY.CALL. The last reply has the command's own texts.

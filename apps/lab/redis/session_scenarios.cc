@@ -80,20 +80,6 @@ void change_own_key(RedisWorkload& workload, const std::string& key, SimulatedCl
   });
 }
 
-/// The message that follows the write shows that the listener's node has seen the write.
-void change_tracked_key(RedisWorkload& workload, const std::string& key, SimulatedClient& reader,
-                        SimulatedClient& listener) {
-  workload.send({{"SET", key, "1"}, {"PUBLISH", key, "written"}}, [&,
-                                                                   key](const Exchange& written) {
-    workload.after(300ms, [&, key, is_written = all_succeeded(written)] {
-      if (is_written && reader.is_open() && listener.is_open() && has_received(listener, "written"))
-        expect_invalidation(workload, key, listener, "after the write of another client");
-      reader.close();
-      listener.close();
-    });
-  });
-}
-
 }  // namespace
 
 void run_user(RedisWorkload& workload) {
@@ -104,8 +90,27 @@ void run_user(RedisWorkload& workload) {
                 });
 }
 
-void run_tracking(RedisWorkload& workload) {
-  const std::string key = workload.unique("tracked");
+void expect_invalidation_after(RedisWorkload& workload, const std::string& key,
+                               TrackingClients clients, std::vector<Words> commands,
+                               const std::function<bool(const FlatReply&)>& shows_change) {
+  // The message that follows the change shows that the listener's node has seen the change.
+  commands.push_back({"PUBLISH", key, "written"});
+  workload.send(commands, [&workload, key, clients, shows_change](const Exchange& written) {
+    const bool is_changed =
+        all_succeeded(written) && shows_change(written.replies[written.replies.size() - 2]);
+    workload.after(300ms, [&workload, key, clients, is_changed] {
+      SimulatedClient& listener = clients.listener;
+      if (is_changed && clients.reader.is_open() && listener.is_open() &&
+          has_received(listener, "written"))
+        expect_invalidation(workload, key, listener, "after the write of another client");
+      clients.reader.close();
+      listener.close();
+    });
+  });
+}
+
+void track_key(RedisWorkload& workload, const std::string& key, const std::string& database,
+               const OnTracked& next) {
   const std::uint64_t lot = workload.below(UINT32_MAX);
   SimulatedClient& listener = workload.connect(lot);
   SimulatedClient& reader = workload.connect(lot);
@@ -115,18 +120,26 @@ void run_tracking(RedisWorkload& workload) {
   };
   listener.send(
       {{"CLIENT", "ID"}, {"SUBSCRIBE", std::string{invalidation_channel}}, {"SUBSCRIBE", key}},
-      workload.draw_timeout(), [&, key, give_up](const Exchange& subscribed) {
+      workload.draw_timeout(), [&, key, database, give_up, next](const Exchange& subscribed) {
         if (!all_succeeded(subscribed)) return give_up();
-        reader.send(
-            {{"CLIENT", "TRACKING", "on", "REDIRECT", std::string{subscribed.replies[0].text()}},
-             {"GET", key}},
-            workload.draw_timeout(), [&, key, give_up](const Exchange& read) {
-              if (!all_succeeded(read)) return give_up();
-              const bool writes_itself = workload.below(2) == 0;
-              (writes_itself ? change_own_key : change_tracked_key)(workload, key, reader,
-                                                                    listener);
-            });
+        std::vector<Words> commands{
+            {"CLIENT", "TRACKING", "on", "REDIRECT", std::string{subscribed.replies[0].text()}},
+            {"GET", key}};
+        if (!database.empty()) commands.insert(commands.begin(), Words{"SELECT", database});
+        reader.send(commands, workload.draw_timeout(), [&, give_up, next](const Exchange& read) {
+          all_succeeded(read) ? next({reader, listener}, read.replies.back()) : give_up();
+        });
       });
+}
+
+void run_tracking(RedisWorkload& workload) {
+  const std::string key = workload.unique("tracked");
+  track_key(workload, key, "", [&workload, key](TrackingClients clients, const FlatReply&) {
+    if (workload.below(2) == 0)
+      return change_own_key(workload, key, clients.reader, clients.listener);
+    expect_invalidation_after(workload, key, clients, {{"SET", key, "1"}},
+                              [](const FlatReply&) { return true; });
+  });
 }
 
 }  // namespace parley::resp

@@ -97,7 +97,7 @@ SimulatedCluster::Setting draw_cluster(const Simulator& simulator, const Plan& p
   // The other workloads take no refusal for an answer.
   if (plan.redis_workload() != nullptr)
     setting.quota = resp::RedisWorkload::quota_of(
-        seed, plan.workloads.size() == 1 && !is_operated(simulator, plan));
+        *plan.redis_workload(), seed, plan.workloads.size() == 1 && !is_operated(simulator, plan));
   if (!plan.faults.empty() && prng.below(2) == 0)
     setting.work_per_step = SnapshotSchedule::work_min / (1 << prng.below(4));
   WorldSetting& world = setting.world;
