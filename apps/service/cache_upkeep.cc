@@ -41,6 +41,7 @@ void CacheUpkeep::review() {
     return;
   const CommandReply due = inquire_about_caches(*replica, leads() ? "LEAD" : "FOLLOW");
   const auto* const words = std::get_if<CommandReply::Array>(&due.value);
+  has_caches_ = words != nullptr;
   if (words == nullptr) {
     next_poll_at_ = now + cacheless_poll_interval;
     return;

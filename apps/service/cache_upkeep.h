@@ -23,6 +23,8 @@ class CacheUpkeep {
   void poll();
   /// Makes no further call until the next `poll`.
   void stop();
+  /// As of the last poll.
+  bool has_caches() const { return has_caches_; }
 
  private:
   bool leads() const;
@@ -35,6 +37,7 @@ class CacheUpkeep {
   Duration next_poll_at_{};
   /// Until then it polls by its own timer, because writes fill the free space between two rounds.
   Duration busy_until_{};
+  bool has_caches_ = false;
   bool is_calling_ = false;
   bool is_stopped_ = false;
   std::unique_ptr<ServiceDriver::Timer> timer_;  ///< Null until the first call.

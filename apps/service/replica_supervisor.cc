@@ -122,13 +122,21 @@ std::uint64_t ReplicaSupervisor::memory_quota() const {
   return engine().memory_quota();
 }
 
+/// A cache takes no memory from other objects: it shrinks when their growth lowers this quota.
+std::uint64_t ReplicaSupervisor::unevictable_bytes() const {
+  const std::uint64_t used = engine().memory_used().value_or(0);
+  if (caches_ == nullptr || !caches_->has_caches()) return used;
+  const auto caches = cache_status_of(replica(), parts_.targets.of(route_.id).commands());
+  return used - std::min(used, caches.value_or(CacheStatus{}).evictable_bytes);
+}
+
 void ReplicaSupervisor::update_offer() {
   std::uint64_t quota = has_configured_quota() ? memory_use_.configured : memory_use_.capacity;
   // A gateway of a Byzantine backend stores nothing.
   if (has_quota() && !(is_byzantine() && engine().takes_calls())) {
     // A suspended object keeps its last size, because its code must not run.
     if (parts_.driver.suspension(route_.id) == nullptr)
-      memory_use_.used = engine().memory_used().value_or(0);
+      memory_use_.used = unevictable_bytes();
     parts_.memory.set(base_name(route_.name), route_.id, memory_use_);
     quota = parts_.memory.quota_of(route_.id);
   }

@@ -89,6 +89,7 @@ class ReplicaSupervisor {
 
  private:
   void on_timer();
+  std::uint64_t unevictable_bytes() const;
   void update_offer();
   void supervise_byzantine(const ClockReading& now, const Membership& membership);
   void receive_reports(const ClockReading& now);

@@ -284,6 +284,7 @@ void Keys::evict(const Entry& entry) {
   if (state_.eviction_mutation == EvictionMutation::NoInvalidation) unchanged = state_.events;
   // The client whose write needs the space has not changed this key, so NOLOOP does not apply.
   invalidate(entry.key(), {});
+  forget_pops(entry.key());
   remove(entry);
   if (unchanged) state_.events = *std::move(unchanged);
   ++state_.evicted_keys;

@@ -144,11 +144,8 @@ class Store {
     return words;
   }
 
-  /// Runs the command as a leader does. A newer command runs under its own cluster version.
+  /// Runs the command as a leader does.
   CommandReply run(State& target, const CommandView& command, Meter& meter) {
-    const std::uint32_t version = target.cluster_version;
-    if (const CommandSpec* const spec = find_command(command.words[0]))
-      target.cluster_version = std::max(version, spec->since);
     script::Preparation preparation{command, large_method_size_max, cache_, nullptr};
     Moment moment{.now_ms = 1, .agreed_stamp_ms = 1, .preparation = &preparation, .meter = meter};
     // A newer command runs under the version that has introduced it.
