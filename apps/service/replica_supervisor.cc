@@ -135,8 +135,7 @@ void ReplicaSupervisor::update_offer() {
   // A gateway of a Byzantine backend stores nothing.
   if (has_quota() && !(is_byzantine() && engine().takes_calls())) {
     // A suspended object keeps its last size, because its code must not run.
-    if (parts_.driver.suspension(route_.id) == nullptr)
-      memory_use_.used = unevictable_bytes();
+    if (parts_.driver.suspension(route_.id) == nullptr) memory_use_.used = unevictable_bytes();
     parts_.memory.set(base_name(route_.name), route_.id, memory_use_);
     quota = parts_.memory.quota_of(route_.id);
   }

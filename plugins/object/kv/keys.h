@@ -198,9 +198,9 @@ struct Moment {
   std::size_t batch_position = 0;   ///< Of the running command or transaction.
   /// The words of the whole method. Empty in a script, whose reads are not logged.
   std::span<const std::string_view> method{};
-  bool wants_tick = false;         ///< The method only reads, and must be repeated as a write.
-  std::optional<Taking> taking{};  ///< If it is set, the store remembers what pops take.
-  Savepoint* savepoint = nullptr;  ///< If it is not null, it must keep each key before a change.
+  bool wants_tick = false;            ///< The method only reads, and must be repeated as a write.
+  std::optional<Taking> taking{};     ///< If it is set, the store remembers what pops take.
+  Savepoint* savepoint = nullptr;     ///< If it is not null, it must keep each key before a change.
   CacheAccesses* accesses = nullptr;  ///< Null in a store without caches.
 };
 

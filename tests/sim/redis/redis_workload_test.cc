@@ -6,15 +6,15 @@
 #include <sstream>
 
 #include "apps/parley/campaign/plan_toml.h"
-#include "plugins/object/kv/pops.h"
+#include "plugins/object/kv/keys.h"
 #include "tests/fixtures/simulated_deployment.h"
 #include "tests/support/repetitions.h"
 
 namespace parley::redis_workload_test {
 namespace {
 
-Plan redis_plan() {
-  const std::string path = source_root() + "/tests/sim/kv_redis.toml";
+Plan redis_plan(const char* file = "kv_redis.toml") {
+  const std::string path = source_root() + "/tests/sim/" + file;
   std::ostringstream text;
   text << std::ifstream{path}.rdbuf();
   return read_plan({path, text.str()}).plan.value();
@@ -35,6 +35,20 @@ CampaignReport run_seeds(const char* deployment, const Plan& plan, std::uint64_t
   const SimulatedDeployment lab{
       deployment, {}, {.service_mutation = mutation, .properties = false}};
   return run_on(*lab.simulator, plan, seeds);
+}
+
+/// With a seeded bug in the object, which that key of its configuration selects.
+CampaignReport run_store_mutant(const Plan& plan, std::uint64_t seeds, const char* key,
+                                std::int64_t mutation) {
+  const SimulatedDeployment lab{"kv_redis_store.toml", {}, {.properties = false}};
+  const Tables& tables = lab.simulator->tables();
+  Deployment deployment = tables.deployment;
+  std::map<std::string, ConfigValue, std::less<>> values;
+  values.emplace(key, mutation);
+  deployment.objects.at(0).object.config = Config{values};
+  const auto mutant =
+      Simulator::make(deployment, *tables.catalogue, &sha256, lab.simulator->options());
+  return run_on(**mutant, plan, seeds);
 }
 
 std::string first_violation(const CampaignReport& report) {
@@ -146,17 +160,44 @@ TEST(RedisWorkloadTest, AJobThatReturnsNeverOrTwiceOrToTheWrongEndIsFound) {
   const Plan plan = returned_jobs_plan();
   for (const char* deployment : {"kv_redis_store.toml", "byzantine/pbft.toml"})
     expect_found(run_seeds(deployment, plan, 40, ServiceMutation::ReturnsNoJob), " is lost");
-  const SimulatedDeployment lab{"kv_redis_store.toml", {}, {.properties = false}};
-  const Tables& tables = lab.simulator->tables();
   for (const auto& [mutation, symptom] : {std::pair{kv::ReturnMutation::RepeatsOnRetry, " times"},
                                           {kv::ReturnMutation::UsesOtherEnd, "out of order"}}) {
-    Deployment deployment = tables.deployment;
-    std::map<std::string, ConfigValue, std::less<>> values;
-    values.emplace("return_mutation", static_cast<std::int64_t>(mutation));
-    deployment.objects.at(0).object.config = Config{values};
-    const auto mutant =
-        Simulator::make(deployment, *tables.catalogue, &sha256, lab.simulator->options());
-    expect_found(run_on(**mutant, plan, 400), symptom);
+    expect_found(
+        run_store_mutant(plan, 400, "return_mutation", static_cast<std::int64_t>(mutation)),
+        symptom);
+  }
+}
+
+TEST(CacheWorkloadTest, AFullCacheCostsNoDurableKeyAndRefusesNoWrite) {
+  for (const auto& [file, seeds] : {std::pair{"kv_redis_store.toml", 30U},
+                                    {"kv_chain.toml", 6U},
+                                    {"kv_raft.toml", 3U},
+                                    {"byzantine/pbft.toml", 3U}}) {
+    const CampaignReport report =
+        run_seeds(file, redis_plan("kv_cache.toml"), campaign_seeds(seeds));
+    EXPECT_EQ(first_violation(report), "") << file;
+    for (const char* name : {"redis_durable_kept", "redis_cache_read", "redis_cache_room"}) {
+      EXPECT_TRUE(std::ranges::any_of(
+          report.checks,
+          [&](const CheckTally& check) { return check.name == name && check.evaluations > 0; }))
+          << file << ": " << name;
+    }
+  }
+}
+
+TEST(CacheWorkloadTest, EverySeededBugIsFound) {
+  using enum kv::EvictionMutation;
+  for (const auto& [mutation, check] : {std::pair{IgnoresDatabase, "redis_durable_kept"},
+                                        {ImportSetsCaches, "redis_durable_kept"},
+                                        {ReadsUsage, "compared_states"},
+                                        {WithinScripts, "redis_cache_read"},
+                                        {NoInvalidation, "redis_invalidation"},
+                                        {ScriptsGetNoAllowance, "redis_cache_room"}}) {
+    const std::string found = first_violation(run_store_mutant(
+        redis_plan("kv_cache.toml"), 30, "eviction_mutation", static_cast<std::int64_t>(mutation)));
+    EXPECT_TRUE(found.starts_with(check))
+        << "mutant " << static_cast<int>(mutation) << ": " << found;
+    std::cout << found << '\n';
   }
 }
 
