@@ -13,9 +13,11 @@
 namespace parley::resp {
 namespace {
 
-constexpr std::size_t entries_max = 256;
+/// A backend that is partitioned by key may get a call for each entry, all at the same time.
+constexpr std::size_t partitioned_entries_max = 256;
 /// An empty queue keeps buffers of up to this size.
 constexpr std::size_t kept_queue_bytes_max = std::size_t{4} << 10;
+constexpr std::size_t kept_entries_max = 256;
 
 /// What may not stand in a batch, or has a form of its own.
 bool stands_alone(std::string_view name) {
@@ -99,7 +101,9 @@ CommandReply reply_of(const PortFacts& facts, const std::optional<CallResult>& r
 }
 
 bool DataQueue::has_room() const {
-  return entries_.size() < entries_max && encoded_.size() + own_replies_.size() < queue_bytes_max;
+  return queued_bytes() < queue_bytes_max &&
+         (entries_.size() < partitioned_entries_max ||
+          !facts_.capabilities.declares(PARLEY_GUARANTEE_PARTITIONS));
 }
 
 void DataQueue::push(WordViews words, const CommandInfo* info, std::uint32_t database, bool silent,
@@ -221,7 +225,7 @@ bool DataQueue::only_reads(ByteView start, ByteView rest) const {
 
 Ask DataQueue::take(ByteView pop_prefix) {
   asked_ = join_count(joined_bytes_max -
-                      (pop_prefix.empty() ? 0 : entries_max * JobReturns::prefix_size_max));
+                      (pop_prefix.empty() ? 0 : entries_.size() * JobReturns::prefix_size_max));
   ByteView rest;
   const Bytes start = pop_prefix.empty() ? method_start(rest) : method_with_prefixes(pop_prefix);
   const std::size_t size = pop_prefix.empty() ? rest.size() : start.size();
@@ -352,6 +356,8 @@ void DataQueue::drop(std::size_t count) {
   if (encoded_.capacity() > 2 * encoded_.size() + kept_queue_bytes_max) {
     Bytes{encoded_}.swap(encoded_);
   }
+  if (entries_.capacity() > 2 * entries_.size() + kept_entries_max)
+    std::vector{entries_}.swap(entries_);
 }
 
 }  // namespace parley::resp

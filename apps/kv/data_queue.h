@@ -35,7 +35,7 @@ class DataQueue {
 
   bool empty() const { return entries_.empty(); }
   std::size_t size() const { return entries_.size(); }
-  std::size_t bytes() const { return encoded_.size() + early_bytes_ + own_replies_.size(); }
+  std::size_t bytes() const { return queued_bytes() + early_bytes_; }
   /// Whether the client waits for more than one reply from the queue.
   bool has_several() const { return size() > 1 || !own_replies_.empty(); }
   /// What to reserve for the replies to the commands that were last taken.
@@ -94,6 +94,10 @@ class DataQueue {
     bool reads = false;
   };
 
+  /// With the entries, a full queue has under 6,000 commands, which every cluster version accepts.
+  std::size_t queued_bytes() const {
+    return encoded_.size() + entries_.size() * sizeof(Entry) + own_replies_.size();
+  }
   Bytes take_expected_partitions();
   ByteView encoding_of(std::size_t position) const;
   Bytes method_of(std::span<const std::size_t> positions) const;

@@ -55,6 +55,22 @@ TEST(SharedCallsTest, APipelineIsOneCall) {
   }
 }
 
+TEST(SharedCallsTest, OnlyItsBytesSplitALongPipeline) {
+  const std::pair<std::string, int> rows[] = {{"SET key 0123456789\n", 2},
+                                              {"LPOP key\n", 2},
+                                              {"MULTI\nINCR a\nEXEC\n", 2},
+                                              {"SET key " + std::string(200, 'v') + "\n", 6}};
+  for (const auto& [lines, calls_max] : rows) {
+    Connected node;
+    EXPECT_EQ(node.client.say(times(5'000, lines)).find("-ERR"), std::string::npos);
+    EXPECT_GT(node.client.calls, 1) << lines;
+    EXPECT_LE(node.client.calls, calls_max) << lines;
+  }
+  // The shortest commands must not exceed the number that the oldest version takes in a batch.
+  Connected oldest{1};
+  EXPECT_TRUE(oldest.client.say(times(20'000, "GET a\n")) == times(20'000, "$-1\r\n"));
+}
+
 TEST(SharedCallsTest, ARandomPipelineGetsTheRepliesOfSingleCommands) {
   constexpr const char* lines[] = {"MULTI",
                                    "MULTI",
