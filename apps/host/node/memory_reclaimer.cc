@@ -18,13 +18,15 @@ constexpr Duration reclaim_slice_max = 20ms;
 MemoryReclaimer::MemoryReclaimer(EventLoop& loop, ObjectService& service)
     : service_(service),
       check_timer_(loop, [this] { on_check(); }),
-      slice_timer_(loop, [this] { on_slice(); }) {
+      slice_timer_(loop, [this] { on_slice(); }),
+      freeing_timer_(loop, [this] { free_deleted_data(); }) {
   check_timer_.start_after(heap_check_interval);
 }
 
 void MemoryReclaimer::on_check() {
   check_timer_.start_after(heap_check_interval);
   retired_.review();
+  free_deleted_data();
   std::uint64_t stored = 0;
   for (const auto& each : service_.supervisors()) {
     if (const ManagedObject* const replica = each->replica()) stored += replica->memory_used();
@@ -54,6 +56,21 @@ void MemoryReclaimer::on_check() {
   pass_ = Pass{};
   slice_ended_at_ = now;
   on_slice();
+}
+
+/// An object frees deleted data at the start of a pass, and leaves its cursor empty meanwhile. This
+/// begins passes that move nothing, and takes at most a third of the thread's time.
+void MemoryReclaimer::free_deleted_data() {
+  const SteadyClock::time_point began = SteadyClock::now();
+  for (const auto& each : service_.supervisors()) {
+    const ManagedObject* const replica = each->replica();
+    Bytes cursor;
+    while (replica != nullptr && replica->defragment(cursor, [](const void*) { return false; }) &&
+           cursor.empty()) {
+      if (SteadyClock::now() - began >= reclaim_slice_min)
+        return freeing_timer_.start_after(2 * reclaim_slice_min);
+    }
+  }
 }
 
 bool MemoryReclaimer::is_pass_due(const HeapUse& heap) const {

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Gives the memory of deleted data back to the operating system. It releases the allocator's free
-// pages, and lets the node's replicas move their data out of sparsely used ones, in short slices
-// between the other tasks of the node's thread.
+// Gives the memory of deleted data back to the operating system. It lets the node's replicas free
+// that data, releases the allocator's free pages, and lets the replicas move their data out of
+// sparsely used ones, in short slices between the other tasks of the node's thread.
 #pragma once
 
 #include "apps/host/node/retired_states.h"
@@ -26,6 +26,7 @@ class MemoryReclaimer {
   };
 
   void on_check();
+  void free_deleted_data();
   bool is_pass_due(const HeapUse& heap) const;
   void on_slice();
   void end_pass();
@@ -34,6 +35,7 @@ class MemoryReclaimer {
   RetiredStates retired_{service_};
   LoopTimer check_timer_;
   LoopTimer slice_timer_;
+  LoopTimer freeing_timer_;
   std::optional<Pass> pass_;
   bool is_tight_ = false;  ///< The heap is larger than the quotas.
   SteadyClock::time_point slice_ended_at_{};

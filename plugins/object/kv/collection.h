@@ -53,6 +53,8 @@ class Collection {
   virtual std::uint64_t write(Writer& out, std::uint64_t position, std::size_t size) const = 0;
   /// Passes its trees to Defragmentation::visit until that returns false, and returns the result.
   virtual bool defragment(Defragmentation& run) = 0;
+  /// Copies of all its trees, through which Garbage frees the elements in slices.
+  virtual std::vector<Tree> trees() const = 0;
 
   /// The elements that have a deadline, ordered by it. Null if there are none.
   virtual const Tree* by_deadline() const { return nullptr; }

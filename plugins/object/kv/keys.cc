@@ -3,6 +3,7 @@
 
 #include <vector>
 
+#include "plugins/object/kv/garbage.h"
 #include "plugins/object/kv/hash/hash.h"
 #include "plugins/object/kv/limits.h"
 #include "plugins/object/kv/packing.h"
@@ -56,7 +57,7 @@ Tree& Keys::tree_to_change(std::string_view key) {
 }
 
 Tree& Keys::whole_tree_to_change() {
-  PARLEY_ASSERT(moment_.savepoint == nullptr);
+  if (moment_.savepoint != nullptr) moment_.savepoint->keep_all();
   return state_.database_to_change(database_);
 }
 
@@ -116,6 +117,7 @@ void Keys::put_made(std::string_view key, std::int64_t deadline_ms, Make&& make)
   if (has_expired) notify_expired(*at);
   if (has_expired || !replaces) notify(EventClass::New, "new", key);
   volatile_hashes() += volatile_count(*entry) - (replaces ? volatile_count(*at) : 0);
+  if (Garbage* const garbage = replaces ? moment_.garbage_to_use() : nullptr) garbage->add(*at);
   replaces ? keys.replace(at, entry) : keys.insert(at, hash, entry);
   if (was_stream || !entry->is_string()) signal(entry->key());
   moment_.over_ceiling =
@@ -322,6 +324,7 @@ void Keys::remove(const Entry& entry) {
   volatile_hashes() -= volatile_count(entry);
   if (state_.has_collections()) ++state_.version;
   if (type_of(entry) == Type::Stream) signal(entry.key());
+  if (Garbage* const garbage = moment_.garbage_to_use()) garbage->add(entry);
   tree_to_change(entry.key()).erase(hash_of(entry.key()), entry.key());
 }
 
@@ -334,6 +337,7 @@ void Keys::clear() {
   if (state_.has_collections()) ++state_.version;
   if (tree().collections_count() > 0) state_.events.signal_all();
   note_change_of_all();
+  if (Garbage* const garbage = moment_.garbage_to_use()) garbage->add(tree());
   whole_tree_to_change() = Tree{};
   volatile_hashes() = 0;
 }

@@ -35,6 +35,7 @@ namespace parley::kv {
 namespace script {
 class Preparation;
 }
+class Garbage;
 class Savepoint;
 struct CacheAccesses;
 
@@ -202,6 +203,10 @@ struct Moment {
   std::optional<Taking> taking{};     ///< If it is set, the store remembers what pops take.
   Savepoint* savepoint = nullptr;     ///< If it is not null, it must keep each key before a change.
   CacheAccesses* accesses = nullptr;  ///< Null in a store without caches.
+  Garbage* garbage = nullptr;         ///< If it is null, deleted data is freed at once.
+
+  /// Null while a savepoint keeps the deleted data, which it hands over when it ends.
+  Garbage* garbage_to_use() const { return savepoint == nullptr ? garbage : nullptr; }
 };
 
 /// A collection that a command reads.

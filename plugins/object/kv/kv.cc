@@ -162,7 +162,8 @@ Bytes KeyValues::run(const CommandView& command, script::Preparation* preparatio
                 .is_prepared = is_prepared,
                 .is_deferrable = is_deferrable && stamp + stopped_time_ms > state_.now_ms,
                 .meter = meter,
-                .method = command.words};
+                .method = command.words,
+                .garbage = garbage_.get()};
   std::optional<CacheAccesses> accesses;
   if (KeyUsage* const usage = fitted_usage()) {
     moment.accesses = &accesses.emplace(
@@ -188,6 +189,12 @@ Bytes KeyValues::run(const CommandView& command, script::Preparation* preparatio
   Writer out{result};
   write_command_reply(out, reply);
   return result;
+}
+
+bool KeyValues::defragment(Bytes& cursor, const Defragmentation::Test& should_move) const {
+  if (garbage_ == nullptr) garbage_ = std::make_shared<Garbage>();
+  if (cursor.empty() && garbage_->free_slice()) return true;
+  return Defragmentation::step(state_, cursor, should_move);
 }
 
 Bytes KeyValues::tick_method(std::uint64_t stamp_ms) const {

@@ -17,6 +17,7 @@
 #include "core/api/preparing_object.h"
 #include "core/api/versioned_object.h"
 #include "plugins/kit/object/divisible_object.h"
+#include "plugins/object/kv/garbage.h"
 #include "plugins/object/kv/key_usage.h"
 #include "plugins/object/kv/rdb/file.h"
 #include "plugins/object/kv/snapshot.h"
@@ -87,9 +88,8 @@ class KeyValues final : public ManagedObject,
   }
   Bytes tick_method(std::uint64_t stamp_ms) const override;
   bool shares_memory() const override { return true; }
-  bool defragment(Bytes& cursor, const Defragmentation::Test& should_move) const override {
-    return Defragmentation::step(state_, cursor, should_move);
-  }
+  /// A pass first frees the garbage, and leaves the cursor empty meanwhile.
+  bool defragment(Bytes& cursor, const Defragmentation::Test& should_move) const override;
 
   std::unique_ptr<Object> clone_without_parts() const override;
   bool write_part(Bytes& cursor, std::size_t size, Bytes& out) const override;
@@ -145,6 +145,8 @@ class KeyValues final : public ManagedObject,
   /// Clones share it, because a node runs scripts and inquiries on clones of its replica.
   std::shared_ptr<KeyUsage> usage_;
   HitCounts logged_reads_;
+  /// Null until a host calls `defragment`, because nobody else would free it. Clones share it.
+  mutable std::shared_ptr<Garbage> garbage_;
 };
 
 }  // namespace parley::kv

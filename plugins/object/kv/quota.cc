@@ -6,6 +6,7 @@
 
 #include "plugins/object/kv/eviction.h"
 #include "plugins/object/kv/limits.h"
+#include "plugins/object/kv/savepoint.h"
 
 namespace parley::kv {
 
@@ -65,7 +66,7 @@ CommandReply run_within_quota(Call& call, std::uint64_t growth_max,
   call.keys.begin_write();
   while (!fits(likely_max) && call.keys.reclaim_one()) {
   }
-  State before = state;
+  Savepoint before{call};
   const std::uint64_t used = state.memory_used();
   const std::size_t room_before = call.meter.reply_room();
   call.moment.memory_ceiling = ceiling_of(state, used);
@@ -76,7 +77,7 @@ CommandReply run_within_quota(Call& call, std::uint64_t growth_max,
       keeps_quota(state, used, call.moment.reserve)) {
     return reply;
   }
-  state = std::move(before);
+  before.roll_back();
   call.meter.set_reply_room(room_before);
   return out_of_memory();
 }

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The memory quota. A command is charged what it adds to State::memory_used. Far from the quota
-// a command runs as it is. Near it, the command runs with a copy of the state kept aside (O(1)),
+// a command runs as it is. Near it, the command runs under a Savepoint,
 // and is rolled back if it leaves the state both larger than before and over the quota, by more
 // than eviction can free afterwards (eviction.h).
 #pragma once

@@ -8,6 +8,7 @@
 #include "plugins/object/kv/budget.h"
 #include "plugins/object/kv/commands.h"
 #include "plugins/object/kv/eviction.h"
+#include "plugins/object/kv/garbage.h"
 #include "plugins/object/kv/limits.h"
 #include "plugins/object/kv/quota.h"
 #include "plugins/object/kv/returning.h"
@@ -214,7 +215,7 @@ CommandReply run_transaction(Call& call, const Transaction& transaction) {
   std::optional<Savepoint> before;
   Meter& meter = call.meter;
   if (!meter.hold(cost::word * 2 * transaction.watched.size())) return over_budget(meter);
-  if (call.moment.has_reply_limit || meter.is_limited()) before.emplace(call, transaction);
+  if (call.moment.has_reply_limit || meter.is_limited()) before.emplace(call);
   if (transaction.commands.size() > 1) prefetch_keys(call.state, transaction.commands);
   CommandReply::Array replies;
   replies.reserve(std::min<std::uint64_t>(transaction.commands.size(),
@@ -394,6 +395,8 @@ CommandReply run_command(State& state, Moment& moment, Words words, Within withi
   if (!moment.user.empty()) {
     if (auto denied = check_permission(call, *spec)) return *std::move(denied);
   }
+  const Garbage::Scope freeing{(spec->flags & reads) == 0 ? moment.garbage_to_use() : nullptr,
+                               state};
   if (itself_writes) {
     call.keys.begin_write();
     if (auto wrong = too_large(*spec, words, limits_of(state.cluster_version).value_size))

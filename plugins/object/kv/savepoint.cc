@@ -1,61 +1,91 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "plugins/object/kv/savepoint.h"
 
-#include <algorithm>
 #include <utility>
+
+#include "plugins/object/kv/garbage.h"
 
 namespace parley::kv {
 namespace {
 
-/// Beyond this, searching the kept entries would cost more than it saves.
-constexpr std::size_t savepoint_words_max = 96;
-
-/// False of scripts, and of commands on whole databases.
-bool changes_only_single_keys(std::uint32_t cluster_version, Words words) {
-  const CommandSpec* const spec =
-      known_command(cluster_version, address_of(cluster_version, words).words[0]);
-  return spec != nullptr && spec->first_key > 0;
+std::uint64_t savepoint_order(std::size_t database, std::uint64_t hash) {
+  return hash * databases_count + database;
 }
 
 }  // namespace
 
-Savepoint::Savepoint(Call& call, const Transaction& transaction)
-    : call_(call), before_(call.state) {
-  PARLEY_ASSERT(call.moment.savepoint == nullptr);
-  const auto is_simple = [&](Words words) {
-    return changes_only_single_keys(before_.cluster_version, words);
-  };
-  if (call.words.size() > savepoint_words_max ||
-      !std::ranges::all_of(transaction.commands, is_simple))
-    return;
+Savepoint::Savepoint(Call& call)
+    : call_(call), outer_(std::exchange(call.moment.savepoint, this)), before_(call.state) {
   for (std::size_t number = 0; number < before_.databases_in_use(); ++number)
     before_.database_to_change(number) = {};
-  kept_.reserve(transaction.commands.size());
-  call.moment.savepoint = this;
+}
+
+Savepoint::~Savepoint() {
+  if (call_.moment.savepoint != this) return;  // It was rolled back.
+  call_.moment.savepoint = outer_;
+  // The outermost savepoint is the last owner of what the commands have deleted.
+  Garbage* const garbage = call_.moment.garbage_to_use();
+  if (garbage == nullptr) return;
+  for (Tree::Cursor at = replaced_.begin(); at; at.next()) garbage->add(*at);
+  for (const Tree& keys : databases_) garbage->add(keys);
+}
+
+/// A savepoint covers at least what the savepoints within it do.
+bool Savepoint::covers(std::uint64_t order, std::string_view key) const {
+  return !databases_.empty() || replaced_.find(order, key) != nullptr ||
+         absent_.find(order, key) != nullptr;
 }
 
 void Savepoint::keep(std::size_t database, std::string_view key) {
   const std::uint64_t hash = hash_of(key);
-  for (const Kept& each : kept_) {
-    if (each.hash == hash && each.database == database && each.entry->key() == key) return;
-  }
+  const std::uint64_t order = savepoint_order(database, hash);
+  if (covers(order, key)) return;
   const Entry* const entry = call_.state.database(database).find(hash, key);
-  kept_.push_back({database, hash,
-                   entry == nullptr ? EntryPointer::make(key) : EntryPointer{*entry},
-                   entry == nullptr});
+  // A second owner makes Tree::own copy the entry instead of changing it in place.
+  const EntryPointer kept = entry == nullptr ? EntryPointer::make(key) : EntryPointer{*entry};
+  Savepoint* each = this;
+  do {
+    (entry == nullptr ? each->absent_ : each->replaced_).put(order, kept);
+    each = each->outer_;
+  } while (each != nullptr && !each->covers(order, key));
+}
+
+void Savepoint::keep_all() {
+  for (Savepoint* each = this; each != nullptr && each->databases_.empty(); each = each->outer_) {
+    each->databases_.reserve(databases_count);
+    for (std::size_t number = 0; number < databases_count; ++number)
+      each->databases_.push_back(call_.state.database(number));
+  }
+}
+
+const Entry* Savepoint::find(std::size_t database, std::string_view key) const {
+  const std::uint64_t hash = hash_of(key);
+  const std::uint64_t order = savepoint_order(database, hash);
+  if (const Entry* const entry = replaced_.find(order, key)) return entry;
+  if (absent_.find(order, key) != nullptr) return nullptr;
+  const Tree& keys = databases_.empty() ? call_.state.database(database) : databases_[database];
+  return keys.find(hash, key);
 }
 
 void Savepoint::roll_back() {
+  PARLEY_ASSERT(call_.moment.savepoint == this);
+  call_.moment.savepoint = outer_;
   State& state = call_.state;
-  if (std::exchange(call_.moment.savepoint, nullptr) != nullptr) {
-    for (const auto& [database, hash, entry, was_absent] : kept_) {
-      Tree& keys = state.database_to_change(database);
-      was_absent ? keys.erase(hash, entry->key()) : keys.put(hash, entry);
-    }
-    for (std::size_t number = 0; number < before_.databases_in_use(); ++number)
-      before_.database_to_change(number) = state.database(number);
+  for (std::size_t number = 0; number < before_.databases_in_use(); ++number) {
+    before_.database_to_change(number) =
+        std::move(databases_.empty() ? state.database_to_change(number) : databases_[number]);
   }
   state = std::move(before_);
+  for (Tree::Cursor at = absent_.begin(); at; at.next()) {
+    // A database that was not in use has been dropped as a whole.
+    if (const std::size_t database = at.order() % databases_count;
+        database < state.databases_in_use())
+      state.database_to_change(database).erase(at.order() / databases_count, at->key());
+  }
+  for (Tree::Cursor at = replaced_.begin(); at; at.next()) {
+    state.database_to_change(at.order() % databases_count)
+        .put(at.order() / databases_count, EntryPointer{*at});
+  }
 }
 
 }  // namespace parley::kv

@@ -86,6 +86,7 @@ class Sequence {
   /// Precondition: the records exist.
   void erase(std::size_t first, std::size_t count);
   bool defragment(Defragmentation& run) { return run.visit(0, chunks_); }
+  const Tree& chunks() const { return chunks_; }
 
  private:
   static bool fits(std::size_t records, std::size_t size) {

@@ -21,6 +21,7 @@
 #include <span>
 #include <string_view>
 #include <utility>
+#include <vector>
 
 #include "plugins/object/kv/entry.h"
 
@@ -173,6 +174,12 @@ class Tree {
   using Twin = std::function<Cursor(const Entry&)>;
   /// Moves nodes and entries from the index on (defragmentation.h). Returns where to continue.
   std::size_t defragment(std::size_t index, Defragmentation& run, const Twin& twin);
+
+  /// Copies of the trees that hold the entry's value.
+  static std::vector<Tree> trees_of(const Entry& entry);
+  /// Frees at most the root, and appends what is left to free to `parts`, which may only be
+  /// dismantled or destroyed (garbage.h). Returns the bytes of the entries that it has freed.
+  static std::uint64_t dismantle(Tree tree, std::vector<Tree>& parts);
 
   /// The least Entry::first_deadline_ms.
   std::int64_t first_deadline_ms() const { return root_.first_deadline_ms; }

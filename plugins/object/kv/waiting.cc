@@ -6,6 +6,7 @@
 
 #include "plugins/object/kv/budget.h"
 #include "plugins/object/kv/list/commands.h"
+#include "plugins/object/kv/savepoint.h"
 #include "plugins/object/kv/stream/commands.h"
 
 namespace parley::kv {
@@ -51,9 +52,12 @@ std::vector<WaitSource> wait_sources(Call& call, const CommandSpec& spec, Words 
   return sources;
 }
 
-const Entry* entry_at(const State& state, const DatabaseKey& key, std::int64_t now_ms) {
-  const Entry* const entry = state.database(key.database).find(hash_of(key.key), key.key);
+const Entry* unless_expired(const Entry* entry, std::int64_t now_ms) {
   return entry != nullptr && entry->deadline_ms() > now_ms ? entry : nullptr;
+}
+
+const Entry* entry_at(const State& state, const DatabaseKey& key, std::int64_t now_ms) {
+  return unless_expired(state.database(key.database).find(hash_of(key.key), key.key), now_ms);
 }
 
 /// The entries of a stream that a client with that wait would read.
@@ -93,19 +97,22 @@ bool is_behind(const Waits::Wait& wait, const Entry* entry) {
 }
 
 /// The key's hold, if its client still waits and can be served.
-std::optional<Waits::Hold> current_hold(const State& state, const DatabaseKey& key,
-                                        std::int64_t now_ms) {
-  const std::optional<Waits::Hold> hold = state.waits.hold_of(key);
-  const auto wait = hold ? state.waits.find(key, hold->client) : std::nullopt;
-  const bool lasts = wait && wait->until_ms > now_ms &&
-                     elements_for(wait->wanted, entry_at(state, key, now_ms)) > 0;
+std::optional<Waits::Hold> current_hold(const Waits& waits, const DatabaseKey& key,
+                                        const Entry* entry, std::int64_t now_ms) {
+  const std::optional<Waits::Hold> hold = waits.hold_of(key);
+  const auto wait = hold ? waits.find(key, hold->client) : std::nullopt;
+  const bool lasts = wait && wait->until_ms > now_ms && elements_for(wait->wanted, entry) > 0;
   return lasts ? hold : std::nullopt;
 }
 
-/// Accepts the waits of `before` that have fewer elements in `after`. Empty if none can have.
-Waits::Accepts deprived_waits(const State& before, const State& after, const DatabaseKey& key,
-                              std::int64_t now_ms) {
-  const Entry* const had = entry_at(before, key, now_ms);
+std::optional<Waits::Hold> current_hold(const State& state, const DatabaseKey& key,
+                                        std::int64_t now_ms) {
+  return current_hold(state.waits, key, entry_at(state, key, now_ms), now_ms);
+}
+
+/// Accepts the waits that have fewer elements in `after` than in `had`. Empty if none can have.
+Waits::Accepts deprived_waits(const Waits& waits, const Entry* had, const State& after,
+                              const DatabaseKey& key, std::int64_t now_ms) {
   if (!holds_collection(had)) return {};
   const Entry* has = entry_at(after, key, now_ms);
   // A new deadline could remove the key before the client is served.
@@ -120,7 +127,7 @@ Waits::Accepts deprived_waits(const State& before, const State& after, const Dat
   const auto has_fewer = [had, has](const Waits::Wait& wait) {
     return loses_element(wait.wanted, *had, has);
   };
-  if (!before.waits.first_by_wanted(key, has_fewer)) return {};
+  if (!waits.first_by_wanted(key, has_fewer)) return {};
   return [has_fewer, had, now_ms](const Waits::Wait& wait) {
     return wait.until_ms > now_ms && !is_behind(wait, had) && has_fewer(wait);
   };
@@ -252,7 +259,7 @@ CommandReply run_after_waiters(Call& call, const CommandSpec& spec,
                               ? transaction_may_deprive(call)
                               : may_deprive(state, spec, {call.keys.database(), call.words});
   if (!is_checked) return run();
-  const State before = state;
+  Savepoint before{call};
   const std::size_t room_before = call.meter.reply_room();
   std::set<DatabaseKey> changed;
   call.moment.changed_awaited_keys = &changed;
@@ -261,21 +268,22 @@ CommandReply run_after_waiters(Call& call, const CommandSpec& spec,
 
   const std::int64_t now_ms = call.keys.now_ms();
   for (const DatabaseKey& key : changed) {
-    const Waits::Accepts is_deprived = deprived_waits(before, state, key, now_ms);
-    const auto first = is_deprived ? before.waits.first_by_name(key, is_deprived) : std::nullopt;
+    const Entry* const had = unless_expired(before.find(key.database, key.key), now_ms);
+    const Waits::Accepts is_deprived = deprived_waits(before.waits(), had, state, key, now_ms);
+    const auto first = is_deprived ? before.waits().first_by_name(key, is_deprived) : std::nullopt;
     if (!first) continue;
-    const std::optional<Waits::Hold> hold = current_hold(before, key, now_ms);
+    const std::optional<Waits::Hold> hold = current_hold(before.waits(), key, had, now_ms);
     if (!hold) state.waits.begin_hold(key, *first, now_ms);
     if (!hold || now_ms - hold->since_ms < hold_ms_max) {
       call.moment.is_deferred = true;
       continue;
     }
-    state.waits.erase_each(before.waits, key, is_deprived);
+    state.waits.erase_each(before.waits(), key, is_deprived);
     state.waits.end_hold(key);
   }
   if (!call.moment.is_deferred) return reply;
   Waits waits = std::move(state.waits);
-  state = before;
+  before.roll_back();
   state.waits = std::move(waits);
   call.meter.set_reply_room(room_before);
   return {};

@@ -38,6 +38,9 @@ class Hash final : public Collection {
   std::uint64_t saved_bytes() const override;
   std::uint64_t write(Writer& out, std::uint64_t position, std::size_t size) const override;
   bool defragment(Defragmentation& run) override;
+  std::vector<Tree> trees() const override {
+    return {fields_, by_deadline_ ? *by_deadline_ : Tree{}};
+  }
   const Tree* by_deadline() const override { return by_deadline_.get(); }
 
   /// The key of each entry is a field.

@@ -25,6 +25,7 @@ class List final : public Collection {
   std::uint64_t saved_bytes() const override;
   std::uint64_t write(Writer& out, std::uint64_t position, std::size_t size) const override;
   bool defragment(Defragmentation& run) override { return elements_.defragment(run); }
+  std::vector<Tree> trees() const override { return {elements_.chunks()}; }
 
   const Sequence& elements() const { return elements_; }
 

@@ -45,7 +45,9 @@ inline Moment moment_within(const Call& script) {
           .like_valkey = script.moment.like_valkey,
           .changed_awaited_keys = script.moment.changed_awaited_keys,
           .origin = script.moment.origin,
-          .accesses = script.moment.accesses};
+          .savepoint = script.moment.savepoint,
+          .accesses = script.moment.accesses,
+          .garbage = script.moment.garbage};
 }
 
 /// How far the commands of one script open the reserve for workers. As in Redis, a removal counts

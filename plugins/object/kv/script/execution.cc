@@ -139,7 +139,8 @@ Execution::Outcome Execution::run_body(Body body, bool may_defer) {
 }
 
 void Execution::undo() {
-  if (before_) call_.state = *std::exchange(before_, std::nullopt);
+  if (before_) before_->roll_back();
+  before_.reset();
   changes_.clear();
 }
 
@@ -166,7 +167,7 @@ bool Execution::hold(std::uint64_t bytes) {
 bool Execution::begin_change() {
   if (changes_.size() > room_) budget_.exceed(Excess::Effects);
   if (budget_.is_exceeded()) return false;
-  if (!before_) before_ = call_.state;
+  if (!before_) before_.emplace(call_);
   return true;
 }
 

@@ -4,6 +4,7 @@
 // change for the log. If it exceeds a budget or the quota, the changes are taken back.
 #pragma once
 
+#include "plugins/object/kv/savepoint.h"
 #include "plugins/object/kv/script/effects.h"
 #include "plugins/object/kv/script/interpreter.h"
 
@@ -58,7 +59,7 @@ class Execution final : private CommandRunner {
   Interpreter& interpreter_;
   Budget& budget_;
   std::size_t room_;
-  std::optional<State> before_{};  ///< Copied at the first change.
+  std::optional<Savepoint> before_{};  ///< Made at the first change.
   Bytes changes_{};
   std::size_t database_ = call_.keys.database();
   std::uint64_t memory_found_ = no_memory_quota;  ///< What the state took when the script began.

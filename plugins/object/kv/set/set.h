@@ -28,6 +28,7 @@ class Set final : public Collection {
   std::uint64_t saved_bytes() const override { return saved_by_packing(members_, 0); }
   std::uint64_t write(Writer& out, std::uint64_t position, std::size_t size) const override;
   bool defragment(Defragmentation& run) override { return run.visit(0, members_); }
+  std::vector<Tree> trees() const override { return {members_}; }
 
   const Tree& tree() const { return members_; }
   bool contains(std::string_view member) const {

@@ -32,6 +32,7 @@ class SortedSet final : public Collection {
   std::uint64_t saved_bytes() const override { return saved_by_packing(by_score_, sizeof(double)); }
   std::uint64_t write(Writer& out, std::uint64_t position, std::size_t size) const override;
   bool defragment(Defragmentation& run) override;
+  std::vector<Tree> trees() const override { return {by_member_, by_score_}; }
 
   /// The members by rank.
   const Tree& tree() const { return by_score_; }

@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "plugins/object/kv/quota.h"
+#include "plugins/object/kv/savepoint.h"
 #include "plugins/object/kv/stream/commands.h"
 
 namespace parley::kv::streams {
@@ -196,8 +197,8 @@ CommandReply run_xread(Call& call) {
     }
   }
   // A later stream may not fit into the reply after an earlier one has delivered its entries.
-  std::optional<State> before;
-  if (reading.in_group && reading.keys.size() > 1) before = call.state;
+  std::optional<Savepoint> before;
+  if (reading.in_group && reading.keys.size() > 1) before.emplace(call);
   CommandReply::Map replies;
   for (std::size_t i = 0; i < reading.keys.size(); ++i) {
     if (call.meter.is_limited() && call.moment.over_ceiling) return {};
@@ -206,7 +207,7 @@ CommandReply run_xread(Call& call) {
                              ? read_source(call, reading, key, reading.ids[i])
                              : call.no_room();
     if (is_failure(reply)) {
-      if (before) call.state = *std::move(before);
+      if (before) before->roll_back();
       return reply;
     }
     if (std::holds_alternative<CommandReply::Nil>(reply.value)) continue;

@@ -131,6 +131,9 @@ class Stream final : public Collection {
   std::uint64_t saved_bytes() const override;
   std::uint64_t write(Writer& out, std::uint64_t position, std::size_t size) const override;
   bool defragment(Defragmentation& run) override;
+  std::vector<Tree> trees() const override {
+    return {entries_.chunks(), groups_, consumers_, names_, pending_, owned_};
+  }
   /// As read_collection.
   static std::unique_ptr<Stream> read(PartReader& in, ChargeLimit charge_max);
 
