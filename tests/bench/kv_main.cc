@@ -30,6 +30,7 @@ constexpr const char* usage =
     "                [--profile cloud] [--sync MS] [--delay MS]\n"
     "parts:   peers latency background targets throughput overhead idle memory recovery\n"
     "         failover timeline catch_up byzantine ado backup backends applications footprint\n"
+    "         realistic\n"
     "systems: etcd redis multi_paxos chain primary_backup vertical_paxos caspaxos\n"
     "         redis_replicated valkey_replicated floor (in the comparisons with peers)\n"
     "         pbft hotstuff (in the parts byzantine and backends)\n"
@@ -44,6 +45,7 @@ struct Part {
 constexpr Part parts[] = {
     {"peers", measure_peers},
     {"applications", measure_applications, plot_applications, "applications.svg"},
+    {"realistic", measure_realistic, plot_applications, "realistic.svg"},
     {"latency", measure_latency, plot_latency, "latency.svg"},
     {"background", measure_background},
     {"targets", measure_targets},
@@ -142,7 +144,7 @@ bool select_parts(Setting& setting) {
   if (setting.rates.empty()) {
     if (setting.previous.empty() && !setting.profile.is_set()) return true;
     able.insert("peers");
-    if (!setting.only.empty()) able.insert("applications");
+    if (!setting.only.empty()) able.insert({"applications", "realistic"});
   }
   if (setting.only.empty()) setting.only = able;
   return std::ranges::includes(able, setting.only);
@@ -263,7 +265,7 @@ int main(int argc, char** argv) {
   if (!bench::select_parts(setting)) {
     fmt::print(stderr,
                "bench_kv: --rate applies only to the part latency; --previous, --profile, --sync "
-               "and --delay only to peers, applications and latency\n");
+               "and --delay only to peers, applications, realistic and latency\n");
     return bench::exit_usage;
   }
   return bench::run(std::move(setting));

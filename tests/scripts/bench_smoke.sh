@@ -50,7 +50,8 @@ smoke_kv() {
       '.targets.rows[].parley[]' '.overhead[].ratio' '.ado[].ratio' \
       '.backends, .peers, .latency | .rows[].per_second.median' \
       '.background.rows[].ratio.median' '.timeline[].longest_seconds' \
-      '.applications.rows[].per_second.median' '.footprint[] | .parley, .redis | .reported' \
+      '.applications, .realistic | .rows[].per_second.median' \
+      '.footprint[] | .parley, .redis | .reported' \
       '.memory[].keys_written' '.recovery[].seconds' '.failover[].median' \
       '.byzantine.puts[].ratio' '.byzantine.memory[].samples[].replica_bytes' \
       '.catch_up | .seconds, .puts_per_second_after' || return

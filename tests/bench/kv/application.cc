@@ -10,18 +10,6 @@
 namespace parley::bench {
 namespace {
 
-/// Commands are separated by semicolons, and words by spaces.
-Packet packet_of(const std::string& text) {
-  Packet packet;
-  std::istringstream commands{text};
-  for (std::string command; std::getline(commands, command, ';');) {
-    std::istringstream words{command};
-    packet.emplace_back();
-    for (std::string word; words >> word;) packet.back().push_back(word);
-  }
-  return packet;
-}
-
 Application with_nodes(Application application, Application::Nodes nodes) {
   application.name += nodes == Application::Nodes::All ? ", on all nodes" : ", at a follower";
   application.nodes = nodes;
@@ -50,27 +38,6 @@ Application limiter_application() {
     redis.call('HSET', KEYS[1], 'level', level + passes, 'second', second)
     redis.call('EXPIRE', KEYS[1], 3600)
     return {passes, level})")};
-}
-
-/// Like the scripts of queue libraries, it defines many functions and calls few.
-Application job_script_application() {
-  std::string script;
-  for (int i = 0; i < 40; ++i)
-    script += fmt::format(
-        "local function has{0}(key) return redis.call('HEXISTS', key, {0}) == 1 end\n", i);
-  script += R"(
-    if has1('queue:settings') then return 0 end
-    local id, options = redis.call('INCR', 'queue:last'), cjson.decode(ARGV[2])
-    redis.call('HSET', KEYS[1], 'data', cjson.encode({id = id, text = ARGV[1]}),
-               'options', cmsgpack.pack(options))
-    redis.call('ZADD', 'queue:due', id + options.delay, KEYS[1])
-    redis.call('LPUSH', 'queue:recent', id)
-    redis.call('LTRIM', 'queue:recent', 0, 999)
-    redis.call('XADD', 'queue:log', 'MAXLEN', '~', 1000, '*', 'added', id)
-    return id)";
-  return {"Job script",
-          {packet_of(R"(EVALSHA $sha 1 job:$key $value {"delay":5,"tags":["a","b"]})")},
-          script_setup(script)};
 }
 
 Application function_application() {
@@ -107,9 +74,7 @@ Application stream_application() {
 }
 
 Application large_value_application(bool writes) {
-  Prng random{1};
-  std::string value(std::size_t{16} << 10, ' ');
-  for (char& letter : value) letter = static_cast<char>('a' + random.below(26));
+  const std::string value = random_letters(std::size_t{16} << 10);
   Application application{
       .name = writes ? "SET, 16 KB" : "GET, 16 KB",
       .packets = {packet_of(writes ? "SET large:$key " + value : "GET large:$key")},
@@ -133,6 +98,45 @@ Application patterns_application() {
 }
 
 }  // namespace
+
+Packet packet_of(const std::string& text) {
+  Packet packet;
+  std::istringstream commands{text};
+  for (std::string command; std::getline(commands, command, ';');) {
+    std::istringstream words{command};
+    packet.emplace_back();
+    for (std::string word; words >> word;) packet.back().push_back(word);
+  }
+  return packet;
+}
+
+/// Like the scripts of queue libraries, it defines many functions and calls few.
+Application job_script_application() {
+  std::string script;
+  for (int i = 0; i < 40; ++i)
+    script += fmt::format(
+        "local function has{0}(key) return redis.call('HEXISTS', key, {0}) == 1 end\n", i);
+  script += R"(
+    if has1('queue:settings') then return 0 end
+    local id, options = redis.call('INCR', 'queue:last'), cjson.decode(ARGV[2])
+    redis.call('HSET', KEYS[1], 'data', cjson.encode({id = id, text = ARGV[1]}),
+               'options', cmsgpack.pack(options))
+    redis.call('ZADD', 'queue:due', id + options.delay, KEYS[1])
+    redis.call('LPUSH', 'queue:recent', id)
+    redis.call('LTRIM', 'queue:recent', 0, 999)
+    redis.call('XADD', 'queue:log', 'MAXLEN', '~', 1000, '*', 'added', id)
+    return id)";
+  return {"Job script",
+          {packet_of(R"(EVALSHA $sha 1 job:$key $value {"delay":5,"tags":["a","b"]})")},
+          script_setup(script)};
+}
+
+std::string random_letters(std::size_t size) {
+  Prng random{1};
+  std::string letters(size, ' ');
+  for (char& letter : letters) letter = static_cast<char>('a' + random.below(26));
+  return letters;
+}
 
 std::vector<Application> applications() {
   using enum Application::Nodes;

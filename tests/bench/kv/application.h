@@ -28,7 +28,17 @@ struct Application {
   Packet subscriptions{};  ///< Of each client, which then uses RESP3.
 };
 
+/// Commands are separated by semicolons, and words by spaces.
+Packet packet_of(const std::string& text);
+/// The same letters in every run.
+std::string random_letters(std::size_t size);
+
+Application job_script_application();
 std::vector<Application> applications();
+
+/// These need `realistic_data`, which is loaded once and keeps its size.
+std::vector<Application> realistic_applications();
+Packet realistic_data();
 
 /// The application outlives the protocol. `waits`: as make_resp_with_waits.
 std::unique_ptr<Protocol> make_application_protocol(const Application& application, std::string sha,

@@ -80,6 +80,16 @@ class Comparison {
 
   const std::vector<Peer>& peers() const { return peers_; }
 
+  /// Gives every peer this many strings, and then the data.
+  void fill(std::uint64_t keys, const Packet& data) {
+    for (Peer& peer : peers_) {
+      if (peer.error.empty()) write_keys(peer, keys);
+      if (peer.error.empty() && !send_packet(peer.target.addresses.front(), data))
+        peer.error = "its data could not be loaded";
+      if (peer.error.empty()) peer.system->await_background_work();
+    }
+  }
+
   /// Measures each point of each peer once per round. `load_of` may leave a point out.
   /// `target_of`, if it is given, prepares each measurement, and may set the peer's error.
   void alternate(std::size_t points,
@@ -158,11 +168,16 @@ class Comparison {
     peer.error = peer.system->start().value_or("");
     if (!peer.error.empty()) return;
     peer.target = peer.system->at(peer.system->leader());
+    write_keys(peer, Workload{}.keys);
+  }
+
+  static void write_keys(Peer& peer, std::uint64_t keys) {
     peer.error = run_load(peer.target, {.clients = 64,
                                         .pipeline = peer.pipelines ? 16U : 1U,
+                                        .keys = keys,
                                         .in_order = true,
                                         .warm_up = Seconds{0},
-                                        .duration = Seconds{60}})
+                                        .duration = Seconds{600}})
                      .error;
     peer.system->await_background_work();
   }
@@ -304,7 +319,9 @@ json report_ratios(const Peer& parley, const Peer& peer, const std::vector<std::
   return {{"peer", peer.name}, {"rows", rows}, {"geometric_mean", mean}};
 }
 
-json compare_applications(const Setting& given) {
+/// `data`, unless it is empty, is loaded beside Setting::keys other keys.
+json compare_applications(const Setting& given, const std::vector<Application>& all,
+                          const Packet& data) {
   // The usual limit is too low for the largest queue's workers.
   if (rlimit files{}; ::getrlimit(RLIMIT_NOFILE, &files) == 0) {
     files.rlim_cur = files.rlim_max;
@@ -315,8 +332,8 @@ json compare_applications(const Setting& given) {
   for (const char* name : {"redis_replicated", "valkey_replicated"}) {
     if (given.wants_system(name)) setting.systems.insert(name);
   }
-  const std::vector<Application> all = applications();
   Comparison comparison{setting};
+  if (!data.empty()) comparison.fill(setting.keys, data);
   comparison.alternate(
       all.size(),
       [&](const Peer&, std::size_t i) {
@@ -346,7 +363,11 @@ nlohmann::json measure_peers(const Setting& setting) {
 }
 
 nlohmann::json measure_applications(const Setting& setting) {
-  return peers::compare_applications(setting);
+  return peers::compare_applications(setting, applications(), {});
+}
+
+nlohmann::json measure_realistic(const Setting& setting) {
+  return peers::compare_applications(setting, realistic_applications(), realistic_data());
 }
 
 nlohmann::json measure_latency(const Setting& setting) {

@@ -26,8 +26,8 @@ struct Setting {
   Seconds warm_up{0.5};
   Seconds duration{2};
   int rounds = 3;
-  std::uint64_t keys = 1'000'000;  ///< Of the parts targets, memory, footprint and catch_up.
-  // Only the parts peers, applications and latency use the following.
+  std::uint64_t keys = 1'000'000;  ///< Of realistic, targets, memory, footprint and catch_up.
+  // Only the parts peers, applications, realistic and latency use the following.
   std::filesystem::path previous{};  ///< Another build of Parley to compare with.
   Profile profile{};
   std::vector<double> rates{};  ///< Writes per second. Empty: shares of each system's peak.
@@ -48,6 +48,7 @@ struct Setting {
 /// cannot be measured says why in its rows and goes on.
 nlohmann::json measure_peers(const Setting& setting);
 nlohmann::json measure_applications(const Setting& setting);
+nlohmann::json measure_realistic(const Setting& setting);
 nlohmann::json measure_footprint(const Setting& setting);
 nlohmann::json measure_latency(const Setting& setting);
 nlohmann::json measure_background(const Setting& setting);
