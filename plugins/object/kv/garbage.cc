@@ -64,6 +64,17 @@ void Garbage::add(const Tree& keys) {
   if (bytes >= garbage_bytes_min) add(Item{{keys}, bytes});
 }
 
+void Garbage::add_clone(State& state) {
+  Item item;
+  for (std::size_t number = 0; number < state.databases_in_use(); ++number) {
+    if (!state.database(number).empty())
+      item.parts.push_back(std::move(state.database_to_change(number)));
+  }
+  // Most clones share nearly everything, and do not displace the one that is kept.
+  free_slice_of(item);
+  if (!item.parts.empty()) clone_ = std::move(item);
+}
+
 void Garbage::add(Item item) {
   if (item.parts.empty()) return;
   bytes_ += item.bytes;
@@ -108,6 +119,10 @@ void Garbage::shrink_to(std::uint64_t bytes) {
 
 bool Garbage::free_slice() {
   settle_arrivals();
+  if (!clone_.parts.empty()) {
+    free_slice_of(clone_);
+    return true;
+  }
   if (items_.empty()) return false;
   free_slice_of(items_.back());
   if (items_.back().parts.empty()) items_.pop_back();

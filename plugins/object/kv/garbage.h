@@ -37,13 +37,16 @@ class Garbage {
   void add(const Entry& entry);
   /// The same for the keys of a database.
   void add(const Tree& keys);
+  /// Takes the keys of a clone that ends, which may be the last owner of much data. Nobody knows
+  /// how much, so only the latest such clone is kept, and it is exempt from the rule above.
+  void add_clone(State& state);
   /// Frees about a thousand entries. Returns false if there was no garbage.
   bool free_slice();
 
  private:
   struct Item {
-    std::vector<Tree> parts;
-    std::uint64_t bytes;  ///< As State::unpacked_size, less what has been freed.
+    std::vector<Tree> parts{};
+    std::uint64_t bytes = 0;  ///< As State::unpacked_size, less what has been freed.
   };
 
   void add(Item item);
@@ -52,6 +55,7 @@ class Garbage {
   void settle_arrivals();
   void shrink_to(std::uint64_t bytes);
 
+  Item clone_{};
   std::vector<Item> items_;
   std::size_t arrivals_ = 0;  ///< How many of the last items have had no slice yet.
   std::uint64_t bytes_ = 0;   ///< Of all items.

@@ -35,6 +35,13 @@ class KeyValues final : public ManagedObject,
  public:
   KeyValues() = default;
   explicit KeyValues(State state) : state_(std::move(state)) {}
+  KeyValues(const KeyValues&) = default;
+  KeyValues(KeyValues&&) = default;
+  KeyValues& operator=(const KeyValues&) = default;
+  KeyValues& operator=(KeyValues&&) = default;
+  ~KeyValues() override {
+    if (garbage_.use_count() > 1) garbage_->add_clone(state_);
+  }
 
   Bytes apply(ByteView method) override;
   void snapshot(Bytes& out) const override { write_snapshot(state_, out); }

@@ -95,6 +95,22 @@ TEST(LargeStoreTest, DeletedDataIsFreedInSlicesAfterTheCommand) {
   }
 }
 
+TEST(LargeStoreTest, ACloneThatOutlivesADeletionIsFreedInSlicesToo) {
+  Node node;
+  const std::size_t empty = allocated_now;
+  node.fill(20'000, "'set', 'k' .. i, string.rep('v', 100)");
+  const std::size_t data = allocated_now - empty;
+  std::unique_ptr<Object> clone = node.object.clone();
+  node.say("flushall");
+  node.free_garbage();
+  EXPECT_EQ(clone->describe(clone->apply(encode_command({1'000, {"dbsize"}}))), "(integer) 20000");
+  clone.reset();
+  node.object.clone().reset();
+  EXPECT_GT(allocated_now - empty, data * 3 / 4);
+  EXPECT_LT(node.free_garbage(), data / 4);
+  EXPECT_LT(allocated_now - empty, data / 10);
+}
+
 TEST(LargeStoreTest, NewDataDisplacesGarbage) {
   Node node;
   const std::size_t empty = allocated_now;
