@@ -101,6 +101,7 @@ parley_add_plugin(object kv
   object/kv/partitions.cc object/kv/parts.cc object/kv/savepoint.cc object/kv/pops.cc
   object/kv/returning.cc object/kv/garbage.cc
   object/kv/waiting.cc object/kv/string_value.cc object/kv/budget.cc object/kv/defragmentation.cc
+  object/kv/packed_elements.cc object/kv/collection_view.cc
   object/kv/packing.cc object/kv/sequence.cc object/kv/weighted_tree.cc
   object/kv/eviction.cc object/kv/key_usage.cc object/kv/cache_inquiry.cc)
 parley_add_plugin(object queue

@@ -32,6 +32,12 @@ inline StringValue string_of(const Entry* entry) {
   return entry == nullptr ? StringValue{} : entry->string();
 }
 
+/// What the quota charges for a packed collection whose keys and values have that many bytes.
+constexpr std::uint64_t packed_charge(std::size_t count, std::uint64_t bytes,
+                                      std::uint64_t number_size) {
+  return packed_collection_charge + bytes + (packed_element_charge + number_size) * count;
+}
+
 class Collection {
  public:
   virtual ~Collection() = default;
@@ -76,8 +82,7 @@ class Collection {
     if (elements.empty() || elements.size() > packed_elements_max ||
         elements.bytes() > packed_bytes_max)
       return 0;
-    return charged_bytes() - packed_collection_charge - elements.bytes() -
-           (packed_element_charge + number_size) * elements.size();
+    return charged_bytes() - packed_charge(elements.size(), elements.bytes(), number_size);
   }
 };
 

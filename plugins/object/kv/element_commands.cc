@@ -92,23 +92,26 @@ Refusal RandomChoice::parse(Words words, std::string_view option, Shown with_opt
   return std::nullopt;
 }
 
-CommandReply RandomChoice::reply(Call& call, const Tree* tree) const {
-  if (tree == nullptr) return count ? CommandReply{CommandReply::Array{}} : CommandReply{};
+CommandReply RandomChoice::reply(Call& call, const CollectionView& collection) const {
+  if (collection.empty()) return count ? CommandReply{CommandReply::Array{}} : CommandReply{};
   const std::uint64_t chance = call.keys.chance_for_read();
-  if (!count) {
-    const Elements one = sample_of(call.meter, *tree, 1, chance);
-    return one.empty() ? CommandReply{} : element_reply(call, one.front()->key());
-  }
-  const std::size_t wanted =
-      *count < 0 ? magnitude_of(*count) : std::min(magnitude_of(*count), tree->size());
-  if (wanted > call.meter.reply_room() / reply_item_charge) return call.no_room();
-  if (*count >= 0) return elements_reply(call, sample_of(call.meter, *tree, wanted, chance), shown);
-  if (!call.meter.hold(cost::pointer * wanted) || !call.meter.spend(cost::lookup * wanted))
-    return {};
-  Prng random = Prng{chance}.fork();
-  Elements chosen(wanted);
-  for (const Entry*& element : chosen) element = &*tree->at(random.below(tree->size()));
-  return elements_reply(call, chosen, shown);
+  return collection.with_elements([&](const auto& items) -> CommandReply {
+    if (!count) {
+      const auto one = sample_of(call.meter, items, 1, chance);
+      return one.empty() ? CommandReply{} : element_reply(call, one.front()->key());
+    }
+    const std::size_t wanted =
+        *count < 0 ? magnitude_of(*count) : std::min(magnitude_of(*count), items.size());
+    if (wanted > call.meter.reply_room() / reply_item_charge) return call.no_room();
+    if (*count >= 0)
+      return elements_reply(call, sample_of(call.meter, items, wanted, chance), shown);
+    if (!call.meter.hold(cost::pointer * wanted) || !call.meter.spend(cost::lookup * wanted))
+      return {};
+    Prng random = Prng{chance}.fork();
+    std::vector<decltype(items.at(0).operator->())> chosen(wanted);
+    for (auto& element : chosen) element = items.at(random.below(items.size())).operator->();
+    return elements_reply(call, chosen, shown);
+  });
 }
 
 CommandReply scan_elements(Call& call, const Scanned& scanned) {

@@ -11,6 +11,7 @@
 #include <string_view>
 #include <utility>
 
+#include "plugins/object/kv/collection_view.h"
 #include "plugins/object/kv/elements.h"
 
 namespace parley::kv {
@@ -55,7 +56,7 @@ CommandReply run_erase(Call& call) {
   if (collection.wrong_type()) return wrong_type();
   std::size_t erased = 0;
   for (const std::string_view element : call.words.subspan(2)) {
-    if (collection->erase(element)) ++erased;
+    if (collection.erase(element)) ++erased;
   }
   collection.set_changed(erased > 0);
   return number_reply(erased);
@@ -69,8 +70,7 @@ struct RandomChoice {
   /// `option` makes the reply show `with_option`. It is empty if the command has none.
   Refusal parse(Words words, std::string_view option = {}, Shown with_option = Shown::Key);
   bool takes_all(std::size_t size) const { return count && std::cmp_greater_equal(*count, size); }
-  /// `tree` is null if the key is absent.
-  CommandReply reply(Call& call, const Tree* tree) const;
+  CommandReply reply(Call& call, const CollectionView& collection) const;
 };
 
 /// What HSCAN, SSCAN and ZSCAN need from a collection.
@@ -95,14 +95,20 @@ struct MultiPop {
   Refusal parse(const Call& call, std::string_view front, std::string_view back);
 };
 
-/// Calls `pop` with the first of the keys that exists, and that key's collection.
+/// Calls `pop` with the first of the keys that exists, and that key's collection. For a type that
+/// can be packed, that is a CollectionView.
 template <class T, class Pop>
 CommandReply pop_from_first(Call& call, Words keys, Pop&& pop) {
   for (const std::string_view key : keys) {
-    const Found<T> found = call.keys.find_as<T>(key);
-    if (found.wrong_type) return wrong_type();
-    if (found.value == nullptr) continue;
-    return call.take_room(key.size()) ? pop(key, *found.value) : call.no_room();
+    const Entry* const entry = call.keys.find(key);
+    if (entry == nullptr) continue;
+    if (type_of(*entry) != T::type_id) return wrong_type();
+    if (!call.take_room(key.size())) return call.no_room();
+    if constexpr (can_be_packed(T::type_id)) {
+      return pop(key, CollectionView{*entry});
+    } else {
+      return pop(key, call.keys.value_of<T>(*entry));
+    }
   }
   return null_array_reply();
 }

@@ -11,7 +11,8 @@
 namespace parley::kv {
 namespace {
 
-std::size_t shown_size(const Entry& element, Shown shown) {
+template <class Item>
+std::size_t shown_size(const Item& element, Shown shown) {
   switch (shown) {
     case Shown::Key:
       return reply_item_charge + element.key().size();
@@ -24,7 +25,8 @@ std::size_t shown_size(const Entry& element, Shown shown) {
   return 2 * reply_item_charge + element.key().size() + element.value().size();
 }
 
-CommandReply shown_reply(const Entry& element, Shown shown) {
+template <class Item>
+CommandReply shown_reply(const Item& element, Shown shown) {
   if (shown == Shown::Key) return text_reply(element.key());
   if (shown == Shown::Value) return text_reply(element.value());
   return pair_reply(text_reply(element.key()), shown == Shown::KeyAndValue
@@ -41,6 +43,48 @@ Pointers pointers_to(Meter& meter, const Items& items, IndexRange range, bool re
     pointers.push_back(at.operator->());
   if (reversed) std::ranges::reverse(pointers);
   return pointers;
+}
+
+// A Fisher-Yates shuffle of the positions that records only those that were swapped.
+template <class Pointers, class Items>
+Pointers sampled_pointers(Meter& meter, const Items& items, std::size_t count,
+                          std::uint64_t chance) {
+  constexpr std::uint64_t swap_size = 48;
+  if (!meter.hold((cost::pointer + swap_size) * count) ||
+      !meter.spend((cost::lookup + cost::insertion) * count))
+    return {};
+  Prng random = Prng{chance}.fork();
+  std::map<std::size_t, std::size_t> swapped;
+  const auto position_at = [&](std::size_t place) {
+    const auto found = swapped.find(place);
+    return found == swapped.end() ? place : found->second;
+  };
+  Pointers sample;
+  sample.reserve(count);
+  for (std::size_t place = 0; place < count; ++place) {
+    const std::size_t other = place + random.below(items.size() - place);
+    sample.push_back(items.at(position_at(other)).operator->());
+    if (place + 1 < count) swapped.insert_or_assign(other, position_at(place));
+  }
+  return sample;
+}
+
+template <class Pointers>
+bool take_room_for_shown(Call& call, const Pointers& elements, Shown shown) {
+  std::size_t size = 0;
+  for (const auto* const element : elements) size += shown_size(*element, shown);
+  const bool pairs = shown == Shown::KeyAndValue || shown == Shown::KeyAndScore;
+  return call.take_room(size, elements.size() * (pairs ? 3 : 1));
+}
+
+template <class Pointers>
+CommandReply shown_elements_reply(Call& call, const Pointers& elements, Shown shown) {
+  if (!take_room_for_shown(call, elements, shown)) return call.no_room();
+  CommandReply::Array items;
+  items.reserve(elements.size());
+  for (const auto* const element : elements) items.push_back(shown_reply(*element, shown));
+  const bool pairs = shown == Shown::KeyAndValue || shown == Shown::KeyAndScore;
+  return {std::move(items), pairs ? CommandReply::Shape::Pairs : CommandReply::Shape::Plain};
 }
 
 }  // namespace
@@ -61,26 +105,18 @@ Records elements_of(Meter& meter, const Sequence& records, IndexRange range, boo
   return pointers_to<Records>(meter, records, range, reversed);
 }
 
-// A Fisher-Yates shuffle of the positions that records only those that were swapped.
+PackedSelection elements_of(Meter& meter, const DecodedElements& decoded, IndexRange range,
+                            bool reversed) {
+  return pointers_to<PackedSelection>(meter, decoded, range, reversed);
+}
+
 Elements sample_of(Meter& meter, const Tree& tree, std::size_t count, std::uint64_t chance) {
-  constexpr std::uint64_t swap_size = 48;
-  if (!meter.hold((cost::pointer + swap_size) * count) ||
-      !meter.spend((cost::lookup + cost::insertion) * count))
-    return {};
-  Prng random = Prng{chance}.fork();
-  std::map<std::size_t, std::size_t> swapped;
-  const auto position_at = [&](std::size_t place) {
-    const auto found = swapped.find(place);
-    return found == swapped.end() ? place : found->second;
-  };
-  Elements sample;
-  sample.reserve(count);
-  for (std::size_t place = 0; place < count; ++place) {
-    const std::size_t other = place + random.below(tree.size() - place);
-    sample.push_back(&*tree.at(position_at(other)));
-    if (place + 1 < count) swapped.insert_or_assign(other, position_at(place));
-  }
-  return sample;
+  return sampled_pointers<Elements>(meter, tree, count, chance);
+}
+
+PackedSelection sample_of(Meter& meter, const DecodedElements& decoded, std::size_t count,
+                          std::uint64_t chance) {
+  return sampled_pointers<PackedSelection>(meter, decoded, count, chance);
 }
 
 CommandReply element_reply(Call& call, std::string_view text) {
@@ -88,19 +124,19 @@ CommandReply element_reply(Call& call, std::string_view text) {
 }
 
 bool take_room_for(Call& call, const Elements& elements, Shown shown) {
-  std::size_t size = 0;
-  for (const Entry* const element : elements) size += shown_size(*element, shown);
-  const bool pairs = shown == Shown::KeyAndValue || shown == Shown::KeyAndScore;
-  return call.take_room(size, elements.size() * (pairs ? 3 : 1));
+  return take_room_for_shown(call, elements, shown);
+}
+
+bool take_room_for(Call& call, const PackedSelection& elements, Shown shown) {
+  return take_room_for_shown(call, elements, shown);
 }
 
 CommandReply elements_reply(Call& call, const Elements& elements, Shown shown) {
-  if (!take_room_for(call, elements, shown)) return call.no_room();
-  CommandReply::Array items;
-  items.reserve(elements.size());
-  for (const Entry* const element : elements) items.push_back(shown_reply(*element, shown));
-  const bool pairs = shown == Shown::KeyAndValue || shown == Shown::KeyAndScore;
-  return {std::move(items), pairs ? CommandReply::Shape::Pairs : CommandReply::Shape::Plain};
+  return shown_elements_reply(call, elements, shown);
+}
+
+CommandReply elements_reply(Call& call, const PackedSelection& elements, Shown shown) {
+  return shown_elements_reply(call, elements, shown);
 }
 
 CommandReply elements_reply(Call& call, const Records& records) {

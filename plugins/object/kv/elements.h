@@ -18,6 +18,7 @@ namespace parley::kv {
 
 /// Valid until their collection changes.
 using Elements = std::vector<const Entry*>;
+using PackedSelection = std::vector<const Element*>;  ///< Into DecodedElements.
 using Records = std::vector<Record>;
 
 /// Consecutive positions in a tree.
@@ -35,8 +36,12 @@ IndexRange clamp_range(std::int64_t start, std::int64_t stop, std::size_t size);
 /// Precondition: the positions exist.
 Elements elements_of(Meter& meter, const Tree& tree, IndexRange range, bool reversed = false);
 Records elements_of(Meter& meter, const Sequence& records, IndexRange range, bool reversed = false);
+PackedSelection elements_of(Meter& meter, const DecodedElements& decoded, IndexRange range,
+                            bool reversed = false);
 /// Different entries in random order. Precondition: the tree has that many.
 Elements sample_of(Meter& meter, const Tree& tree, std::size_t count, std::uint64_t chance);
+PackedSelection sample_of(Meter& meter, const DecodedElements& decoded, std::size_t count,
+                          std::uint64_t chance);
 
 /// What a reply shows of each element.
 enum class Shown : std::uint8_t { Key, Value, KeyAndValue, KeyAndScore };
@@ -48,8 +53,10 @@ inline constexpr std::size_t reply_item_charge = 32;
 CommandReply element_reply(Call& call, std::string_view text);
 /// Whether the reply has room for these elements. Effect: if so, they are counted.
 bool take_room_for(Call& call, const Elements& elements, Shown shown);
+bool take_room_for(Call& call, const PackedSelection& elements, Shown shown);
 /// An array, or the error if the reply has no room. Two items per element have the shape Pairs.
 CommandReply elements_reply(Call& call, const Elements& elements, Shown shown = Shown::Key);
+CommandReply elements_reply(Call& call, const PackedSelection& elements, Shown shown = Shown::Key);
 CommandReply elements_reply(Call& call, const Records& records);
 /// An array of two items. It moves them, which an initializer list would not.
 CommandReply pair_reply(CommandReply first, CommandReply second);

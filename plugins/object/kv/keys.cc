@@ -157,20 +157,48 @@ void Keys::create(std::string_view key, std::unique_ptr<Collection> collection,
   });
 }
 
-Entry* Keys::own(std::string_view key) {
+Tree::Cursor Keys::seek(std::string_view key) const {
   const std::uint64_t hash = hash_of(key);
   const Tree::Cursor at = tree().lower_bound(hash, key);
-  if (!at.is(hash, key) || !is_live(*at)) return nullptr;
-  Tree& keys = tree_to_change(key);
-  if (at->is_packed()) {
-    const EntryPointer* const cached = state_.unpacked.find(*at);
-    EntryPointer twin = cached == nullptr ? unpacked_twin(*at) : *cached;
-    state_.unpacked.erase(*at);
-    keys.replace(at, std::move(twin));
-  }
-  Entry& owned = keys.own(at);
+  return at.is(hash, key) && is_live(*at) ? at : Tree::Cursor{};
+}
+
+Entry* Keys::own(std::string_view key) {
+  const Tree::Cursor at = seek(key);
+  return at ? &own(at) : nullptr;
+}
+
+Entry& Keys::own(const Tree::Cursor& at) {
+  Entry& owned = tree_to_change(at->key()).own(at);
   if (owned.first_deadline_ms() <= expired_to_ms()) remove_expired_fields(owned, SIZE_MAX);
-  return &owned;
+  return owned;
+}
+
+Entry& Keys::replace(EntryPointer entry) {
+  Tree& keys = tree_to_change(entry->key());
+  const Tree::Cursor at = keys.lower_bound(hash_of(entry->key()), entry->key());
+  keys.replace(at, std::move(entry));
+  return keys.own(at);
+}
+
+Entry& Keys::unpack(const Entry& packed, PackedDraft& draft) {
+  const EntryPointer* const cached = draft.is_changed() ? nullptr : state_.unpacked.find(packed);
+  EntryPointer twin = cached != nullptr
+                          ? *cached
+                          : EntryPointer::make(packed.key(), draft.unpacked(), packed.version(),
+                                               packed.deadline_ms());
+  state_.unpacked.erase(packed);
+  return replace(std::move(twin));
+}
+
+void Keys::store_draft(std::string_view key, const Entry* packed, PackedDraft& draft) {
+  if (packed == nullptr) {
+    return put_made(key, no_deadline, [&](std::uint64_t version) {
+      return draft.make_entry(key, version, no_deadline);
+    });
+  }
+  Entry& owned = replace(draft.make_entry(key, packed->version(), packed->deadline_ms()));
+  finish_change(owned, Tree::Size::of(owned));
 }
 
 void Keys::pack(const Entry& owned) {

@@ -24,6 +24,7 @@
 #include "plugins/object/kv/entry_cache.h"
 #include "plugins/object/kv/events.h"
 #include "plugins/object/kv/limits.h"
+#include "plugins/object/kv/packed_elements.h"
 #include "plugins/object/kv/pops.h"
 #include "plugins/object/kv/server/audience.h"
 #include "plugins/object/kv/settings.h"
@@ -249,6 +250,7 @@ class Keys {
     const Entry* const entry = tree().find(hash_of(key), key);
     return entry != nullptr && is_live(*entry) ? entry : nullptr;
   }
+  /// This builds the trees of a packed collection, which a CollectionView avoids.
   template <class T>
   Found<T> find_as(std::string_view key) const {
     const Entry* const entry = find(key);
@@ -351,9 +353,19 @@ class Keys {
   /// Precondition: the entry is a live hash with expired fields.
   void remove_expired_fields(Entry& owned, std::size_t count_max);
   void refresh_deadline(const Entry& owned);
+  /// The position of the key, or the end if it is not live.
+  Tree::Cursor seek(std::string_view key) const;
   /// The live entry of the key, which nothing shares any more, without expired fields; null if
-  /// there is none. It is unpacked until the caller passes it to `pack`.
+  /// there is none. If that leaves a small collection, the caller passes it to `pack`.
   Entry* own(std::string_view key);
+  /// The same for the result of `seek`, which must not be the end.
+  Entry& own(const Tree::Cursor& at);
+  /// Replaces the entry of its key with this one, and returns it as `own` does.
+  Entry& replace(EntryPointer entry);
+  /// Replaces a packed entry with the trees of its draft, and returns it as `own` does.
+  Entry& unpack(const Entry& packed, PackedDraft& draft);
+  /// Stores the draft as a change of the key. `packed` is its entry, or null if it has none.
+  void store_draft(std::string_view key, const Entry* packed, PackedDraft& draft);
   /// Replaces the entry with its packed twin, if its collection is small.
   void pack(const Entry& owned);
   const Entry& twin_of(const Entry& packed) const;
@@ -367,31 +379,40 @@ class Keys {
 /// A change of one collection, which ends with this object: the key gets a new version and keeps
 /// its deadline, the quota is charged, and an empty collection is removed. Meanwhile the key must
 /// not be used in another way, and the State must not be copied.
+///
+/// The functions for elements change a packed collection as it is, until it outgrows that form.
+/// The operators `*` and `->` build its trees first.
 template <class T>
 class Edit {
  public:
   Edit(const Keys& keys, std::string_view key, std::string_view event)
-      : keys_(keys), key_(key), entry_(keys_.own(key)), events_{event} {
-    if (entry_ == nullptr) {
-      created_ = std::make_unique<T>();
-      value_ = created_.get();
-    } else if (type_of(*entry_) == T::type_id) {
-      value_ = static_cast<T*>(entry_->collection());
-      size_before_ = Tree::Size::of(*entry_);
-      deadline_before_ms_ = entry_->first_deadline_ms();
-      volatile_before_ = volatile_count(*entry_);
+      : keys_(keys), key_(key), events_{event} {
+    const Tree::Cursor at = keys_.seek(key);
+    existed_ = static_cast<bool>(at);
+    if (!existed_) {
+      is_packed_ = can_be_packed(T::type_id);
+      if (!is_packed_) adopt(std::make_unique<T>());
+    } else if (!at->is_packed()) {
+      adopt(keys_.own(at));
+    } else if (type_of(*at) == T::type_id) {
+      is_packed_ = true;
+      packed_ = EntryPointer{*at};
+      draft_.open(*packed_);
     }
   }
   Edit(const Edit&) = delete;
   Edit& operator=(const Edit&) = delete;
   ~Edit() {
     if (wrong_type() || !changed_) {
-      if (existed()) keys_.pack(*entry_);
+      if (entry_ != nullptr) keys_.pack(*entry_);
       return;
     }
-    const bool remains = value_->size() > 0 || T::type_id == Type::Stream;
+    const bool remains = size() > 0 || T::type_id == Type::Stream;
     if (!existed() && !remains) return;
-    if (existed()) {
+    if (is_packed_ && !remains) unpack();
+    if (is_packed_) {
+      keys_.store_draft(key_, packed_.get(), draft_);
+    } else if (existed()) {
       if (entry_->first_deadline_ms() != deadline_before_ms_) keys_.refresh_deadline(*entry_);
       keys_.volatile_hashes() += volatile_count(*entry_) - volatile_before_;
       keys_.finish_change(*entry_, size_before_);
@@ -406,10 +427,36 @@ class Edit {
   }
 
   /// If so, there is no collection to change.
-  bool wrong_type() const { return value_ == nullptr; }
-  bool existed() const { return entry_ != nullptr; }
-  T& operator*() { return *value_; }
-  T* operator->() { return value_; }
+  bool wrong_type() const { return value_ == nullptr && !is_packed_; }
+  bool existed() const { return existed_; }
+  T& operator*() {
+    if (is_packed_) unpack();
+    return *value_;
+  }
+  T* operator->() { return &**this; }
+
+  // These are as in Hash, Set and SortedSet. An Element is valid until the next change.
+  std::size_t size() const { return is_packed_ ? draft_.elements().size() : value_->size(); }
+  std::optional<Element> find(std::string_view key) const {
+    return is_packed_ ? draft_.elements().find(key) : Element::of(value_->find(key));
+  }
+  bool put(std::string_view field, std::string_view value, std::int64_t deadline_ms = no_deadline) {
+    const auto is_new = deadline_ms == no_deadline ? put_packed(field, value, 0) : std::nullopt;
+    return is_new.has_value() ? *is_new : (*this)->put(field, value, deadline_ms);
+  }
+  bool put(std::string_view member, double score) {
+    const std::optional<bool> is_new = put_packed(member, {}, score);
+    return is_new.has_value() ? *is_new : (*this)->put(member, score);
+  }
+  bool add(std::string_view member) {
+    const std::optional<bool> is_new = put_packed(member, {}, 0);
+    return is_new.has_value() ? *is_new : (*this)->add(member);
+  }
+  bool erase(std::string_view key) { return is_packed_ ? draft_.erase(key) : value_->erase(key); }
+  void erase_ranks(std::size_t first, std::size_t count) {
+    is_packed_ ? draft_.erase_range(first, count) : value_->erase_ranks(first, count);
+  }
+
   /// With false, the caller says that it changed nothing: the key keeps its version, or stays
   /// absent.
   void set_changed(bool changed) { changed_ = changed; }
@@ -419,16 +466,41 @@ class Edit {
   }
 
  private:
+  std::optional<bool> put_packed(std::string_view key, std::string_view value, double score) {
+    return is_packed_ ? draft_.put(key, value, score) : std::nullopt;
+  }
+  void adopt(std::unique_ptr<Collection> created) {
+    created_ = std::move(created);
+    value_ = static_cast<T*>(created_.get());
+  }
+  void adopt(Entry& owned) {
+    entry_ = &owned;
+    if (type_of(owned) != T::type_id) return;
+    value_ = static_cast<T*>(owned.collection());
+    size_before_ = Tree::Size::of(owned);
+    deadline_before_ms_ = owned.first_deadline_ms();
+    volatile_before_ = volatile_count(owned);
+  }
+  void unpack() {
+    is_packed_ = false;
+    existed_ ? adopt(keys_.unpack(*packed_, draft_)) : adopt(draft_.unpacked());
+  }
+
   Keys keys_;
   std::string_view key_;
-  Entry* entry_;
   std::array<std::string_view, 3> events_;
-  std::unique_ptr<T> created_{};
+  bool existed_ = false;
+  bool changed_ = true;
+  bool is_packed_ = false;  ///< If so, the draft has the elements.
+  EntryPointer packed_{};   ///< The entry that the draft began with.
+  PackedDraft draft_{T::type_id};
+  // The rest describes a collection that is not packed.
+  Entry* entry_ = nullptr;
+  std::unique_ptr<Collection> created_{};
   T* value_ = nullptr;
   Tree::Size size_before_;
   std::int64_t deadline_before_ms_ = no_deadline;
   std::int32_t volatile_before_ = 0;
-  bool changed_ = true;
 };
 
 }  // namespace parley::kv

@@ -1,12 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "plugins/object/kv/packing.h"
 
+#include "plugins/object/kv/packed_elements.h"
+
 namespace parley::kv {
 namespace {
 
 bool is_small_collection(const Collection& collection) {
-  return collection.type() != Type::List && collection.type() != Type::Stream &&
-         collection.saved_bytes() > 0;
+  return can_be_packed(collection.type()) && collection.saved_bytes() > 0;
 }
 
 EntryPointer make_packed_entry(std::string_view key, const Collection& collection,
@@ -41,14 +42,18 @@ EntryPointer packed_twin(const Entry& entry) {
   return make_packed_entry(entry.key(), *entry.collection(), entry.version(), entry.deadline_ms());
 }
 
+std::unique_ptr<Collection> read_packed(Type type, std::string_view content) {
+  const NextPart bytes = single_part(view_of(content));
+  PartReader in{bytes};
+  std::unique_ptr<Collection> collection = read_collection(type, in, {UINT64_MAX});
+  PARLEY_ASSERT(collection != nullptr);
+  return collection;
+}
+
 EntryPointer unpacked_twin(const Entry& entry) {
   if (!entry.is_packed()) return EntryPointer{entry};
-  const NextPart bytes = single_part(view_of(entry.packed_content()));
-  PartReader in{bytes};
-  std::unique_ptr<Collection> collection = read_collection(type_of(entry), in, {UINT64_MAX});
-  PARLEY_ASSERT(collection != nullptr);
-  return EntryPointer::make(entry.key(), std::move(collection), entry.version(),
-                            entry.deadline_ms());
+  return EntryPointer::make(entry.key(), read_packed(type_of(entry), entry.packed_content()),
+                            entry.version(), entry.deadline_ms());
 }
 
 }  // namespace parley::kv

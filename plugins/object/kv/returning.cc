@@ -77,21 +77,21 @@ std::size_t return_members(Keys keys, const Pops::Pop& pop, std::string_view eve
   Edit<T> members = keys.edit<T>(pop.key.name, event);
   if (members.wrong_type()) return 0;
   std::size_t added = 0;
-  for (const Pops::Element& element : pop.elements) added += add(*members, element) ? 1 : 0;
+  for (const Pops::Element& element : pop.elements) added += add(members, element) ? 1 : 0;
   members.set_changed(added > 0);
   return added;
 }
 
 std::size_t return_elements(Call& call, Keys keys, const Pops::Pop& pop) {
   if (pop.source == Pops::Source::Set) {
-    return return_members<Set>(keys, pop, "sadd", [](Set& set, const Pops::Element& member) {
+    return return_members<Set>(keys, pop, "sadd", [](Edit<Set>& set, const Pops::Element& member) {
       return set.add(member.text);
     });
   }
   if (pop.source != Pops::Source::SortedSet) return return_to_list(call, keys, pop);
   return return_members<SortedSet>(
-      keys, pop, "zadd", [](SortedSet& set, const Pops::Element& member) {
-        return set.find(member.text) == nullptr && set.put(member.text, member.score);
+      keys, pop, "zadd", [](Edit<SortedSet>& set, const Pops::Element& member) {
+        return !set.find(member.text) && set.put(member.text, member.score);
       });
 }
 

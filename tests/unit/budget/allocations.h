@@ -9,6 +9,7 @@
 inline std::size_t allocated_now = 0;
 inline std::size_t allocated_peak = 0;
 inline std::size_t allocated_total = 0;
+inline std::size_t allocated_blocks = 0;  ///< Calls of operator new.
 
 /// The most that `run` holds at one time, beyond what was allocated before it.
 template <class Run>

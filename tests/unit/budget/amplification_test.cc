@@ -21,6 +21,7 @@ void* operator new(std::size_t size) {
   if (block == nullptr) std::abort();
   allocated_now += malloc_usable_size(block);
   allocated_total += size;
+  ++allocated_blocks;
   if (allocated_now > allocated_peak) allocated_peak = allocated_now;
   return block;
 }

@@ -18,15 +18,15 @@ std::string with_decimals(double number, int decimals) {
 
 CommandReply describe_members(Call& call, CommandReply (*describe)(Position),
                               const CommandReply& absent) {
-  const Found<SortedSet> set = call.keys.find_as<SortedSet>(call.words[1]);
-  if (set.wrong_type) return wrong_type();
+  const CollectionView set{call.keys, call.words[1], Type::SortedSet};
+  if (set.wrong_type()) return wrong_type();
   const Words members = call.words.subspan(2);
   if (!call.take_room(2 * reply_item_charge * members.size(), 3 * members.size()))
     return call.no_room();
   CommandReply::Array replies;
   replies.reserve(members.size());
   for (const std::string_view member : members) {
-    const std::optional<Position> position = position_of(set.value, member);
+    const std::optional<Position> position = position_of(set, member);
     replies.push_back(position ? describe(*position) : absent);
   }
   return {std::move(replies)};
@@ -57,9 +57,9 @@ Refusal parse_unit(std::string_view word, double& unit_m) {
   return error("unsupported unit provided. please use M, KM, FT, MI");
 }
 
-std::optional<Position> position_of(const SortedSet* set, std::string_view member) {
-  const Entry* const entry = set == nullptr ? nullptr : set->find(member);
-  if (entry == nullptr) return std::nullopt;
+std::optional<Position> position_of(const CollectionView& set, std::string_view member) {
+  const std::optional<Element> entry = set.find(member);
+  if (!entry) return std::nullopt;
   return Position::of_score(SortedSet::score_of(*entry));
 }
 
@@ -91,18 +91,18 @@ CommandReply run_geoadd(Call& call) {
   }
   Edit<SortedSet> set = call.keys.edit<SortedSet>(call.words[1], "zadd");
   if (set.wrong_type()) return wrong_type();
-  const std::size_t size_before = set->size();
+  const std::size_t size_before = set.size();
   std::size_t changed = 0;
   for (std::size_t i = 0; i < positions.size(); ++i) {
     const std::string_view member = rest[3 * i + 2];
     const double score = positions[i].score();
-    const Entry* const old = set->find(member);
-    if (old == nullptr ? xx : nx || SortedSet::score_of(*old) == score) continue;
-    set->put(member, score);
+    const std::optional<Element> old = set.find(member);
+    if (old ? nx || SortedSet::score_of(*old) == score : xx) continue;
+    set.put(member, score);
     ++changed;
   }
   set.set_changed(changed > 0);
-  return number_reply(ch ? changed : set->size() - size_before);
+  return number_reply(ch ? changed : set.size() - size_before);
 }
 
 CommandReply run_geodist(Call& call) {
@@ -110,10 +110,10 @@ CommandReply run_geodist(Call& call) {
   double unit_m = 1;
   if (Refusal refusal = parse_unit(call.words.size() == 5 ? call.words[4] : "m", unit_m))
     return *refusal;
-  const Found<SortedSet> set = call.keys.find_as<SortedSet>(call.words[1]);
-  if (set.wrong_type) return wrong_type();
-  const std::optional<Position> from = position_of(set.value, call.words[2]);
-  const std::optional<Position> to = position_of(set.value, call.words[3]);
+  const CollectionView set{call.keys, call.words[1], Type::SortedSet};
+  if (set.wrong_type()) return wrong_type();
+  const std::optional<Position> from = position_of(set, call.words[2]);
+  const std::optional<Position> to = position_of(set, call.words[3]);
   return from && to ? distance_reply(distance_between(*from, *to) / unit_m) : CommandReply{};
 }
 

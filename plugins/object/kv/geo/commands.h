@@ -50,8 +50,8 @@ inline constexpr std::array commands = std::to_array<CommandSpec>({
 /// Reads a longitude and a latitude from the first two words.
 Refusal parse_position(Words words, Position& position);
 Refusal parse_unit(std::string_view word, double& unit_m);
-/// Returns nullopt if the set is null or lacks the member.
-std::optional<Position> position_of(const SortedSet* set, std::string_view member);
+/// Returns nullopt if the set lacks the member.
+std::optional<Position> position_of(const CollectionView& set, std::string_view member);
 CommandReply position_reply(Position position);
 CommandReply distance_reply(double distance);
 

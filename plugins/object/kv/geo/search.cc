@@ -66,7 +66,8 @@ class QueryParser {
     if (std::exchange(by_member_, by_member) == !by_member) return syntax_error();
     if (!by_member) return parse_position(take(2), query_.area.centre);
     const std::string_view member = take(1)[0];
-    const std::optional<Position> centre = position_of(set_, member);
+    const std::optional<Position> centre =
+        set_ == nullptr ? std::nullopt : position_of(CollectionView{*set_}, member);
     if (!centre && set_ != nullptr) {
       return error(call_.moment.like_valkey ? "member " + printable(member) + " does not exist"
                                             : "could not decode requested zset member");

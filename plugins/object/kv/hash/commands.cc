@@ -9,66 +9,62 @@
 namespace parley::kv::hashes {
 namespace {
 
-/// Null if the key or the field is absent.
-const Entry* field_of(const Call& call, const Found<Hash>& hash, std::string_view field) {
-  return hash.value == nullptr ? nullptr : hash.value->find_live(field, call.keys.expired_to_ms());
+using Field = std::optional<Element>;
+
+CollectionView hash_of_command(const Call& call) {
+  return {call.keys, call.words[1], Type::Hash};
 }
 
-/// Calls `reply` with the command's field, or with null if it is absent.
+/// Calls `reply` with the command's field, or with nullopt if it is absent.
 template <class Reply>
 CommandReply with_field(Call& call, Reply&& reply) {
-  const Found<Hash> hash = call.keys.find_as<Hash>(call.words[1]);
-  return hash.wrong_type ? wrong_type() : reply(field_of(call, hash, call.words[2]));
-}
-
-using Value = std::optional<std::string_view>;
-
-/// The same for a command that needs only the field's value.
-template <class Reply>
-CommandReply with_value(Call& call, Reply&& reply) {
-  const Entry* const entry = call.keys.find(call.words[1]);
-  if (entry == nullptr) return reply(Value{});
-  if (type_of(*entry) != Type::Hash) return wrong_type();
-  return reply(Hash::value_in(*entry, call.words[2], call.keys.expired_to_ms()));
+  const CollectionView hash = hash_of_command(call);
+  if (hash.wrong_type()) return wrong_type();
+  return reply(hash.find_live(call.words[2], call.keys.expired_to_ms()));
 }
 
 /// Precondition: the command's key is absent or holds a hash.
-/// The field keeps the deadline of `old`, which is null for a new field.
-void put_field(Call& call, const Entry* old, std::string_view value, std::string_view event) {
-  const std::int64_t deadline_ms = old == nullptr ? no_deadline : old->deadline_ms();
-  call.keys.edit<Hash>(call.words[1], event)->put(call.words[2], value, deadline_ms);
+/// The field keeps the deadline of `old`, which is nullopt for a new field.
+void put_field(Call& call, const Field& old, std::string_view value, std::string_view event) {
+  const std::int64_t deadline_ms = old ? old->deadline_ms() : no_deadline;
+  call.keys.edit<Hash>(call.words[1], event).put(call.words[2], value, deadline_ms);
 }
 
 /// The hash of a read that would have to pass its expired fields. If there are many, they are
 /// removed first, so that later reads do not pay for them again. Only a logged method can do that.
-Found<Hash> hash_to_traverse(Call& call) {
+CollectionView hash_to_traverse(Call& call) {
   constexpr std::size_t passed_fields_max = 256;
   Moment& moment = call.moment;
-  const Found<Hash> hash = call.keys.find_as<Hash>(call.words[1]);
-  if (hash.value == nullptr || call.state.cluster_version < version_with_independent_costs ||
-      moment.method.empty() ||
-      hash.value->expired_count(call.keys.expired_to_ms()) <= passed_fields_max)
+  const CollectionView hash = hash_of_command(call);
+  const std::size_t expired = hash.expired_count(call.keys.expired_to_ms());
+  if (call.state.cluster_version < version_with_independent_costs || moment.method.empty() ||
+      expired <= passed_fields_max)
     return hash;
   moment.wants_tick = moment.wants_tick || only_reads(moment.method, call.state.cluster_version);
   if (moment.wants_tick) return {};
-  call.meter.record(cost::insertion * hash.value->expired_count(call.keys.expired_to_ms()));
+  call.meter.record(cost::insertion * expired);
   call.keys.begin_write();
   call.keys.reclaim_fields(call.words[1]);
-  return call.keys.find_as<Hash>(call.words[1]);
+  return hash_of_command(call);
 }
 
-Elements all_fields(Call& call, const Found<Hash>& hash) {
-  if (hash.value == nullptr) return {};
-  Elements fields = hash.value->in_order(call.meter);
-  const std::int64_t now_ms = call.keys.expired_to_ms();
-  if (hash.value->expired_count(now_ms) > 0)
-    std::erase_if(fields, [&](const Entry* field) { return field->deadline_ms() <= now_ms; });
-  return fields;
+/// Calls `reply` with pointers to the live fields of the command's hash, in the order of a reply.
+template <class Reply>
+CommandReply with_all_fields(Call& call, const Reply& reply) {
+  const CollectionView hash = hash_to_traverse(call);
+  if (hash.wrong_type()) return wrong_type();
+  return hash.with_elements([&](const auto& items) -> CommandReply {
+    auto fields = Hash::in_order(call.meter, items);
+    const std::int64_t now_ms = call.keys.expired_to_ms();
+    if (hash.expired_count(now_ms) > 0)
+      std::erase_if(fields, [&](const auto* field) { return field->deadline_ms() <= now_ms; });
+    return reply(fields);
+  });
 }
 
 CommandReply list_fields(Call& call, Shown shown) {
-  const Found<Hash> hash = hash_to_traverse(call);
-  return hash.wrong_type ? wrong_type() : elements_reply(call, all_fields(call, hash), shown);
+  return with_all_fields(call,
+                         [&](const auto& fields) { return elements_reply(call, fields, shown); });
 }
 
 }  // namespace
@@ -77,10 +73,9 @@ CommandReply run_hset(Call& call) {
   if (call.words.size() % 2 != 0) return wrong_arity(call.name);
   Edit<Hash> hash = call.keys.edit<Hash>(call.words[1], "hset");
   if (hash.wrong_type()) return wrong_type();
-  const std::size_t size_before = hash->size();
-  for (std::size_t i = 2; i < call.words.size(); i += 2)
-    hash->put(call.words[i], call.words[i + 1]);
-  return number_reply(hash->size() - size_before);
+  const std::size_t size_before = hash.size();
+  for (std::size_t i = 2; i < call.words.size(); i += 2) hash.put(call.words[i], call.words[i + 1]);
+  return number_reply(hash.size() - size_before);
 }
 
 CommandReply run_hmset(Call& call) {
@@ -89,8 +84,8 @@ CommandReply run_hmset(Call& call) {
 }
 
 CommandReply run_hsetnx(Call& call) {
-  return with_field(call, [&](const Entry* field) {
-    if (field != nullptr) return number_reply(0);
+  return with_field(call, [&](const Field& field) {
+    if (field) return number_reply(0);
     put_field(call, field, call.words[3], "hset");
     return number_reply(1);
   });
@@ -99,8 +94,8 @@ CommandReply run_hsetnx(Call& call) {
 CommandReply run_hincrby(Call& call) {
   const std::optional<std::int64_t> increment = parse_integer(call.words[3]);
   if (!increment) return not_an_integer();
-  return with_field(call, [&](const Entry* field) {
-    const std::optional<std::int64_t> value = field == nullptr ? 0 : parse_integer(field->value());
+  return with_field(call, [&](const Field& field) {
+    const std::optional<std::int64_t> value = field ? parse_integer(field->value()) : 0;
     if (!value) return error("hash value is not an integer");
     std::int64_t sum = 0;
     if (__builtin_add_overflow(*value, *increment, &sum)) {
@@ -116,9 +111,9 @@ CommandReply run_hincrbyfloat(Call& call) {
   const FloatSum::Status increment = add_floats("0", call.words[3]).status;
   if (increment == FloatSum::Status::BadIncrement) return not_a_float();
   if (increment == FloatSum::Status::NotFinite) return error("value is NaN or Infinity");
-  return with_field(call, [&](const Entry* field) {
-    if (field != nullptr && !call.meter.spend(float_steps(field->value()))) return CommandReply{};
-    const FloatSum sum = add_floats(field == nullptr ? "0" : field->value(), call.words[3]);
+  return with_field(call, [&](const Field& field) {
+    if (field && !call.meter.spend(float_steps(field->value()))) return CommandReply{};
+    const FloatSum sum = add_floats(field ? field->value() : "0", call.words[3]);
     if (sum.status == FloatSum::Status::BadValue) return error("hash value is not a float");
     if (sum.status != FloatSum::Status::Ok) return error("increment would produce NaN or Infinity");
     CommandReply reply = element_reply(call, sum.text);
@@ -128,33 +123,35 @@ CommandReply run_hincrbyfloat(Call& call) {
 }
 
 CommandReply run_hget(Call& call) {
-  return with_value(
-      call, [&](Value value) { return value ? element_reply(call, *value) : CommandReply{}; });
+  return with_field(call, [&](const Field& field) {
+    return field ? element_reply(call, field->value()) : CommandReply{};
+  });
 }
 
 CommandReply run_hexists(Call& call) {
-  return with_value(call, [](Value value) { return number_reply(value ? 1 : 0); });
+  return with_field(call, [](const Field& field) { return number_reply(field ? 1 : 0); });
 }
 
 CommandReply run_hstrlen(Call& call) {
-  return with_value(call, [](Value value) { return number_reply(value.value_or("").size()); });
+  return with_field(
+      call, [](const Field& field) { return number_reply(field ? field->value().size() : 0); });
 }
 
 CommandReply run_hmget(Call& call) {
-  const Found<Hash> hash = call.keys.find_as<Hash>(call.words[1]);
-  if (hash.wrong_type) return wrong_type();
-  Elements fields;
+  const CollectionView hash = hash_of_command(call);
+  if (hash.wrong_type()) return wrong_type();
+  std::vector<std::optional<std::string_view>> found;
+  found.reserve(call.words.size() - 2);
   std::size_t size = 0;
   for (const std::string_view name : call.words.subspan(2)) {
-    const Entry* const field = fields.emplace_back(field_of(call, hash, name));
-    size += reply_item_charge + (field == nullptr ? 0 : field->value().size());
+    const Field field = hash.find_live(name, call.keys.expired_to_ms());
+    found.push_back(field ? std::optional{field->value()} : std::nullopt);
+    size += reply_item_charge + (field ? field->value().size() : 0);
   }
-  if (!call.take_room(size, fields.size())) return call.no_room();
+  if (!call.take_room(size, found.size())) return call.no_room();
   CommandReply::Array values;
-  values.reserve(fields.size());
-  for (const Entry* const field : fields) {
-    values.push_back(field == nullptr ? CommandReply{} : text_reply(field->value()));
-  }
+  values.reserve(found.size());
+  for (const auto& value : found) values.push_back(value ? text_reply(*value) : CommandReply{});
   return {std::move(values)};
 }
 
@@ -167,43 +164,49 @@ CommandReply run_hvals(Call& call) {
 }
 
 CommandReply run_hgetall(Call& call) {
-  const Found<Hash> hash = hash_to_traverse(call);
-  if (hash.wrong_type) return wrong_type();
-  const Elements fields = all_fields(call, hash);
-  if (!take_room_for(call, fields, Shown::KeyAndValue)) return call.no_room();
-  CommandReply::Map map;
-  map.reserve(fields.size());
-  for (const Entry* const field : fields) {
-    map.emplace_back(text_reply(field->key()), text_reply(field->value()));
-  }
-  return {std::move(map)};
+  return with_all_fields(call, [&](const auto& fields) -> CommandReply {
+    if (!take_room_for(call, fields, Shown::KeyAndValue)) return call.no_room();
+    CommandReply::Map map;
+    map.reserve(fields.size());
+    for (const auto* const field : fields) {
+      map.emplace_back(text_reply(field->key()), text_reply(field->value()));
+    }
+    return {std::move(map)};
+  });
 }
 
 CommandReply run_hrandfield(Call& call) {
   RandomChoice choice;
   if (Refusal refusal = choice.parse(call.words, "withvalues", Shown::KeyAndValue)) return *refusal;
-  const Found<Hash> hash = hash_to_traverse(call);
-  if (hash.wrong_type) return wrong_type();
-  if (hash.value == nullptr) return choice.reply(call, nullptr);
-  // A read must not change the hash, so it chooses from a copy without the expired fields.
-  Hash live = *hash.value;
-  const std::size_t expired = live.expired_count(call.keys.expired_to_ms());
+  CollectionView hash = hash_to_traverse(call);
+  if (hash.wrong_type()) return wrong_type();
+  if (hash.empty()) return choice.reply(call, hash);
+  const std::size_t expired = hash.expired_count(call.keys.expired_to_ms());
   if (!call.meter.spend(2 * cost::insertion * expired) ||
-      !call.meter.hold(element_charge * std::min(live.size(), 32 * expired)))
+      !call.meter.hold(element_charge * std::min(hash.size(), 32 * expired)))
     return {};
-  live.erase_expired(call.keys.expired_to_ms());
-  if (!choice.takes_all(live.size())) return choice.reply(call, &live.tree());
-  return elements_reply(call, live.in_order(call.meter), choice.shown);
+  // A read must not change the hash, so it chooses from a copy without the expired fields.
+  std::unique_ptr<Hash> live;
+  if (expired > 0) {
+    live = std::make_unique<Hash>(call.keys.value_of<Hash>(*hash.entry()));
+    live->erase_expired(call.keys.expired_to_ms());
+    hash = CollectionView{*live};
+  }
+  if (!choice.takes_all(hash.size())) return choice.reply(call, hash);
+  return hash.with_elements([&](const auto& fields) {
+    return elements_reply(call, Hash::in_order(call.meter, fields), choice.shown);
+  });
 }
 
 CommandReply run_hscan(Call& call) {
-  const Found<Hash> hash = hash_to_traverse(call);
-  if (hash.value == nullptr) return scan_elements(call, {.wrong_type = hash.wrong_type});
-  return scan_elements(
-      call, {.by_hash = &hash.value->tree(),
-             .all = hash.value->is_small() ? hash.value->in_order(call.meter) : Elements{},
-             .second = [](const Entry& field) { return std::string{field.value()}; },
-             .keys_only_option = "novalues"});
+  const CollectionView found = hash_to_traverse(call);
+  if (found.empty()) return scan_elements(call, {.wrong_type = found.wrong_type()});
+  const Hash& hash = call.keys.value_of<Hash>(*found.entry());
+  return scan_elements(call,
+                       {.by_hash = &hash.tree(),
+                        .all = hash.is_small() ? hash.in_order(call.meter) : Elements{},
+                        .second = [](const Entry& field) { return std::string{field.value()}; },
+                        .keys_only_option = "novalues"});
 }
 
 }  // namespace parley::kv::hashes

@@ -23,7 +23,7 @@ struct FieldArguments {
 
   /// The options begin at the word `first`.
   Refusal parse(const Call& call, std::size_t first, std::size_t words_per_field = 1) {
-    if (call.keys.find_as<Hash>(call.words[1]).wrong_type) return wrong_type();
+    if (CollectionView{call.keys, call.words[1], Type::Hash}.wrong_type()) return wrong_type();
     const Words words = call.words.subspan(first);
     options = {words.begin(), std::ranges::find_if(words, [](std::string_view word) {
                  return is_word(word, "fields");
@@ -53,32 +53,31 @@ struct DeadlineChange {
 
   /// A new deadline copies the field, so its size counts as work.
   bool charge(Call& call, Words names) const {
-    const Hash* const hash = call.keys.find_as<Hash>(call.words[1]).value;
+    const CollectionView hash{call.keys, call.words[1], Type::Hash};
     std::size_t bytes = 0;
     for (const std::string_view name : names) {
-      const Entry* const field =
-          hash == nullptr ? nullptr : hash->find_live(name, call.keys.expired_to_ms());
-      if (field != nullptr) bytes += field->value().size();
+      const std::optional<Element> field = hash.find_live(name, call.keys.expired_to_ms());
+      if (field) bytes += field->value().size();
     }
     return call.meter.spend(cost::of_bytes(bytes) + 2 * cost::insertion * names.size()) &&
            call.take_room(reply_item_charge * names.size() + (returns_values ? bytes : 0),
                           names.size());
   }
 
-  FieldResult apply(Call& call, Edit<Hash>& hash, const Entry* field) const {
-    if (field == nullptr) return FieldResult::Absent;
+  FieldResult apply(Call& call, Edit<Hash>& hash, const std::optional<Element>& field) const {
+    if (!field) return FieldResult::Absent;
     if (!deadline_ms || !condition.allows(field->deadline_ms(), *deadline_ms))
       return FieldResult::Refused;
     if (*deadline_ms == no_deadline && !field->expires()) return FieldResult::NoDeadline;
     hash.set_changed(true);
     if (*deadline_ms <= call.keys.expired_to_ms()) {
-      hash->erase(field->key());
+      hash.erase(field->key());
       const bool expires = call.moment.like_valkey && call.name != "hgetdel";
       if (expires) ++call.state.expired.fields;
       hash.also_notify(expires ? "hexpired" : "hdel");
       return FieldResult::Deleted;
     }
-    hash->put(field->key(), field->value(), *deadline_ms);
+    hash.put(field->key(), field->value(), *deadline_ms);
     hash.also_notify(*deadline_ms == no_deadline ? "hpersist" : "hexpire");
     return FieldResult::Changed;
   }
@@ -90,9 +89,8 @@ struct DeadlineChange {
     CommandReply::Array replies;
     replies.reserve(names.size());
     for (const std::string_view name : names) {
-      const Entry* const field = hash->find(name);
-      if (returns_values)
-        replies.push_back(field == nullptr ? CommandReply{} : text_reply(field->value()));
+      const std::optional<Element> field = hash.find(name);
+      if (returns_values) replies.push_back(field ? text_reply(field->value()) : CommandReply{});
       const FieldResult result = apply(call, hash, field);
       if (!returns_values) replies.push_back(field_reply(result));
     }
@@ -128,9 +126,9 @@ struct SetFieldsOptions {
     return true;
   }
 
-  bool allow(const Hash& hash, Words pairs) const {
+  bool allow(const Edit<Hash>& hash, Words pairs) const {
     for (std::size_t i = 0; fields_exist.has_value() && i < pairs.size(); i += 2) {
-      if ((hash.find(pairs[i]) != nullptr) != *fields_exist) return false;
+      if (hash.find(pairs[i]).has_value() != *fields_exist) return false;
     }
     return !key_exists.has_value() || *key_exists == (hash.size() > 0);
   }
@@ -180,17 +178,17 @@ CommandReply run_hsetex(Call& call) {
   std::int64_t deadline_ms = no_deadline;
   if (Refusal refusal = options.expiry.resolve(call, deadline_ms, true)) return *refusal;
   Edit<Hash> hash = call.keys.edit<Hash>(call.words[1], "hset");
-  if (!options.allow(*hash, arguments.fields)) {
+  if (!options.allow(hash, arguments.fields)) {
     hash.set_changed(false);
     return number_reply(0);
   }
   const bool deletes = deadline_ms <= call.keys.expired_to_ms();
   for (Words rest = arguments.fields; !rest.empty(); rest = rest.subspan(2)) {
-    const Entry* const kept = options.expiry.keeps_deadline() ? hash->find(rest[0]) : nullptr;
+    const auto kept = options.expiry.keeps_deadline() ? hash.find(rest[0]) : std::nullopt;
     if (deletes) {
-      hash->erase(rest[0]);
+      hash.erase(rest[0]);
     } else {
-      hash->put(rest[0], rest[1], kept == nullptr ? deadline_ms : kept->deadline_ms());
+      hash.put(rest[0], rest[1], kept ? kept->deadline_ms() : deadline_ms);
     }
   }
   if (deletes && call.moment.like_valkey) {
@@ -208,19 +206,17 @@ CommandReply run_httl(Call& call) {
   if (!arguments.options.empty()) return syntax_error();
   const std::size_t count = arguments.fields.size();
   if (!call.take_room(reply_item_charge * count, count)) return call.no_room();
-  const Hash* const hash = call.keys.find_as<Hash>(call.words[1]).value;
+  const CollectionView hash{call.keys, call.words[1], Type::Hash};
   const std::int64_t unit_ms = call.name.starts_with("hp") ? 1 : 1000;
   const std::int64_t base_ms = call.name.ends_with("ttl") ? call.keys.now_ms() : 0;
   CommandReply::Array replies;
   replies.reserve(count);
   for (const std::string_view name : arguments.fields) {
-    const Entry* const field =
-        hash == nullptr ? nullptr : hash->find_live(name, call.keys.expired_to_ms());
-    if (field != nullptr && field->expires()) {
+    const std::optional<Element> field = hash.find_live(name, call.keys.expired_to_ms());
+    if (field && field->expires()) {
       replies.push_back({(field->deadline_ms() - base_ms - 1) / unit_ms + 1});  // Rounded up.
     } else {
-      replies.push_back(
-          field_reply(field == nullptr ? FieldResult::Absent : FieldResult::NoDeadline));
+      replies.push_back(field_reply(field ? FieldResult::NoDeadline : FieldResult::Absent));
     }
   }
   return {std::move(replies)};

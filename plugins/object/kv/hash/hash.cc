@@ -13,6 +13,14 @@ std::uint64_t deadline_order(const Entry& field) {
   return static_cast<std::uint64_t>(field.deadline_ms());
 }
 
+template <class Items>
+auto fields_in_order(Meter& meter, const Items& items) {
+  auto fields = elements_of(meter, items, {0, items.size()});
+  if (items.size() <= Hash::small_size_max && meter.spend(cost::of_sorting(items.size(), 0)))
+    std::ranges::stable_sort(fields, {}, [](const auto* field) { return field->version(); });
+  return fields;
+}
+
 }  // namespace
 
 Hash::Hash(const Hash& other)
@@ -55,26 +63,9 @@ std::uint64_t Hash::write(Writer& out, std::uint64_t position, std::size_t size)
   });
 }
 
-std::optional<std::string_view> Hash::value_in(const Entry& key, std::string_view field,
-                                               std::int64_t now_ms) {
-  if (!key.is_packed()) {
-    const Entry* const found = static_cast<const Hash*>(key.collection())->find_live(field, now_ms);
-    return found == nullptr ? std::nullopt : std::optional{found->value()};
-  }
-  Reader in{view_of(key.packed_content())};
-  in.varint();
-  for (std::uint64_t left = in.varint(); left > 0; --left) {
-    in.varint();
-    const bool is_found = in.text() == field;
-    const std::string_view value = in.text();
-    if (is_found) return value;
-  }
-  return std::nullopt;
-}
-
 std::uint64_t Hash::saved_bytes() const {
-  const auto sequence_size = static_cast<std::uint64_t>(std::bit_width(next_sequence_)) / 7 + 1;
-  return by_deadline_ || next_sequence_ > INT64_MAX ? 0 : saved_by_packing(fields_, sequence_size);
+  if (by_deadline_ || next_sequence_ > INT64_MAX) return 0;
+  return saved_by_packing(fields_, sequence_charge(next_sequence_));
 }
 
 bool Hash::defragment(Defragmentation& run) {
@@ -85,11 +76,12 @@ bool Hash::defragment(Defragmentation& run) {
   return run.visit(0, fields_, twin) && run.visit(1, *by_deadline_);
 }
 
-std::vector<const Entry*> Hash::in_order(Meter& meter) const {
-  Elements fields = elements_of(meter, fields_, {0, size()});
-  if (is_small() && meter.spend(cost::of_sorting(size(), 0)))
-    std::ranges::stable_sort(fields, {}, &Entry::version);
-  return fields;
+Elements Hash::in_order(Meter& meter, const Tree& fields) {
+  return fields_in_order(meter, fields);
+}
+
+PackedSelection Hash::in_order(Meter& meter, const DecodedElements& fields) {
+  return fields_in_order(meter, fields);
 }
 
 bool Hash::put(std::string_view field, std::string_view value, std::int64_t deadline_ms) {

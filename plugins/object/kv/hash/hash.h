@@ -6,10 +6,11 @@
 // skip them.
 #pragma once
 
-#include <optional>
+#include <bit>
 #include <vector>
 
 #include "plugins/object/kv/collection.h"
+#include "plugins/object/kv/packed_elements.h"
 
 namespace parley::kv {
 
@@ -20,12 +21,14 @@ class Hash final : public Collection {
   static constexpr std::size_t small_size_max = 512;
 
   Hash() = default;
+  explicit Hash(std::uint64_t next_sequence) : next_sequence_(next_sequence) {}
   Hash(const Hash& other);
   Hash& operator=(const Hash&) = delete;
 
-  /// The value of a live field of the key's hash, without unpacking it. The key must hold a hash.
-  static std::optional<std::string_view> value_in(const Entry& key, std::string_view field,
-                                                  std::int64_t now_ms);
+  /// What each field of a packed hash is charged for its sequence number.
+  static std::uint64_t sequence_charge(std::uint64_t next_sequence) {
+    return static_cast<std::uint64_t>(std::bit_width(next_sequence)) / 7 + 1;
+  }
   /// See read_collection.
   static std::unique_ptr<Hash> read(PartReader& in, ChargeLimit charge_max);
 
@@ -47,15 +50,12 @@ class Hash final : public Collection {
   const Tree& tree() const { return fields_; }
   bool is_small() const { return size() <= small_size_max; }
   /// All fields: in the order of insertion if the hash is small, otherwise in the tree's.
-  std::vector<const Entry*> in_order(Meter& meter) const;
+  std::vector<const Entry*> in_order(Meter& meter) const { return in_order(meter, fields_); }
+  static std::vector<const Entry*> in_order(Meter& meter, const Tree& fields);
+  static std::vector<const Element*> in_order(Meter& meter, const DecodedElements& fields);
   /// Null if there is no such field.
   const Entry* find(std::string_view field) const { return fields_.find(hash_of(field), field); }
 
-  /// Also null if the field has expired.
-  const Entry* find_live(std::string_view field, std::int64_t now_ms) const {
-    const Entry* const entry = find(field);
-    return entry != nullptr && entry->deadline_ms() > now_ms ? entry : nullptr;
-  }
   /// Sets the field's value and deadline. True if the field is new.
   bool put(std::string_view field, std::string_view value, std::int64_t deadline_ms = no_deadline);
   bool erase(std::string_view field);

@@ -20,6 +20,10 @@ Refusal find_sketch(const Call& call, std::string_view key, std::string_view& te
       CommandReply::Failure{"WRONGTYPE Key is not a valid HyperLogLog string value."}};
 }
 
+CommandReply corrupt_sketch() {
+  return {CommandReply::Failure{"INVALIDOBJ Corrupted HLL object detected"}};
+}
+
 /// Without a sketch, it only charges the meter.
 Refusal merge_sketches(Call& call, Words keys, Sketch* sketch) {
   if (!call.meter.spend(cost::of_bytes(registers_count))) return over_budget(call.meter);
@@ -27,8 +31,7 @@ Refusal merge_sketches(Call& call, Words keys, Sketch* sketch) {
     std::string_view text;
     if (Refusal refusal = find_sketch(call, key, text)) return refusal;
     if (!call.meter.spend(cost::of_parsing(text.size()))) return over_budget(call.meter);
-    if (!text.empty() && sketch != nullptr && !sketch->merge(text))
-      return CommandReply{CommandReply::Failure{"INVALIDOBJ Corrupted HLL object detected"}};
+    if (!text.empty() && sketch != nullptr && !sketch->merge(text)) return corrupt_sketch();
   }
   return std::nullopt;
 }
@@ -37,6 +40,25 @@ void store_sketch(Call& call, std::string_view text) {
   const Entry* const old = call.keys.find(call.words[1]);
   call.keys.put(call.words[1], text, old == nullptr ? no_deadline : old->deadline_ms());
   call.keys.notify(EventClass::String, "pfadd", call.words[1]);
+}
+
+/// Adds the elements to a sparse sketch without decoding it, and returns whether it changed.
+/// Returns nullopt if it has to be decoded.
+std::optional<bool> add_to_sparse(Call& call, std::string_view stored, Words elements) {
+  // Each element takes a pass over the runs, so decoding them once is faster for more.
+  constexpr std::size_t spliced_elements_max = 4;
+  if (stored.empty() || elements.empty() || elements.size() > spliced_elements_max ||
+      stored.size() > sparse_size_max)
+    return std::nullopt;
+  std::string text{stored};
+  bool changed = false;
+  for (const std::string_view element : elements) {
+    const std::optional<bool> is_raised = observe_sparse(text, Observation::of(element));
+    if (!is_raised.has_value()) return std::nullopt;
+    changed |= *is_raised;
+  }
+  if (changed) store_sketch(call, text);
+  return changed;
 }
 
 }  // namespace
@@ -53,8 +75,12 @@ CommandReply run_pfadd(Call& call) {
       changed |= observe_dense(text, Observation::of(element));
     if (changed) store_sketch(call, text);
   } else {
+    if (Refusal refusal = merge_sketches(call, call.words.subspan(1, 1), nullptr)) return *refusal;
+    if (const std::optional<bool> is_raised = add_to_sparse(call, stored, elements);
+        is_raised.has_value())
+      return number_reply(*is_raised ? 1 : 0);
     Sketch sketch;
-    if (Refusal refusal = merge_sketches(call, call.words.subspan(1, 1), &sketch)) return *refusal;
+    if (!stored.empty() && !sketch.merge(stored)) return corrupt_sketch();
     for (const std::string_view element : elements)
       changed |= sketch.observe(Observation::of(element));
     if (changed) store_sketch(call, sketch.encode());

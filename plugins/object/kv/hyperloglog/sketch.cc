@@ -5,6 +5,7 @@
 #include <bit>
 #include <cmath>
 #include <numbers>
+#include <utility>
 
 namespace parley::kv::hyperloglog {
 namespace {
@@ -13,7 +14,6 @@ constexpr int index_bits = 14;
 constexpr std::size_t rank_max = 64 - index_bits + 1;
 constexpr unsigned register_mask = 63;
 constexpr std::size_t encoding_at = 4;
-constexpr std::size_t sparse_size_max = 3'000;  ///< Redis's default for hll-sparse-max-bytes.
 
 // The runs of the sparse encoding are 00llllll and 01llllll llllllll for zeros, and 1rrrrrll for a
 // rank. Lengths and ranks are stored minus one.
@@ -50,6 +50,74 @@ std::uint8_t dense_register(std::string_view text, std::size_t index) {
 
 void mark_count_stale(std::string& text) {
   text[header_size - 1] = static_cast<char>(byte_of(text, header_size - 1) | 0x80);
+}
+
+std::string sparse_header() {
+  std::string text = "HYLL";
+  text.resize(header_size);
+  text[encoding_at] = 1;
+  mark_count_stale(text);
+  return text;
+}
+
+/// Consecutive registers of one rank, which may take several runs of the sparse encoding.
+struct Stretch {
+  unsigned rank = 0;
+  std::size_t length = 0;
+};
+
+void append_stretch(std::string& text, Stretch stretch) {
+  while (stretch.length > 0) {
+    const std::size_t length =
+        stretch.rank == 0 ? stretch.length : std::min(stretch.length, rank_run_max);
+    const std::size_t stored_length = length - 1;
+    if (stored_length >= short_zeros_max)
+      text += static_cast<char>(long_zeros_bit | stored_length >> 8);
+    text += static_cast<char>(stretch.rank == 0
+                                  ? stored_length
+                                  : rank_bit + (stretch.rank - 1) * rank_run_max + stored_length);
+    stretch.length -= length;
+  }
+}
+
+/// Reads what one call of append_stretch wrote. The length is 0 for a run that it never writes.
+[[gnu::always_inline]] inline Stretch take_stretch(std::string_view text, std::size_t& at) {
+  const unsigned first = byte_of(text, at++);
+  if (first < long_zeros_bit) return {0, first + 1};
+  if (first < rank_bit) {
+    const std::size_t length = 1 + ((first - long_zeros_bit) << 8 | byte_of(text, at++));
+    return {0, length > short_zeros_max ? length : 0};
+  }
+  std::size_t last = first % rank_run_max + 1;
+  Stretch stretch{static_cast<unsigned>((first - rank_bit) / rank_run_max + 1), last};
+  while (last == rank_run_max && byte_of(text, at) / rank_run_max == first / rank_run_max) {
+    last = byte_of(text, at++) % rank_run_max + 1;
+    stretch.length += last;
+  }
+  return stretch;
+}
+
+/// Where a register is in a sparse sketch.
+struct SparsePlace {
+  std::size_t offset = 0;  ///< Of the stretch before the register's, or of its own if it is first.
+  std::size_t index = 0;   ///< Of the first register of the stretch at that offset.
+};
+
+/// Nullopt unless all runs are exactly those that Sketch::encode writes.
+std::optional<SparsePlace> locate_register(std::string_view text, std::size_t wanted) {
+  SparsePlace found{header_size, 0};
+  SparsePlace previous = found;
+  unsigned previous_rank = sparse_rank_max + 1;
+  std::size_t index = 0;
+  std::size_t at = header_size;
+  while (at < text.size()) {
+    if (index <= wanted) found = std::exchange(previous, {at, index});
+    const Stretch stretch = take_stretch(text, at);
+    if (stretch.length == 0 || stretch.rank == previous_rank) return std::nullopt;
+    previous_rank = stretch.rank;
+    index += stretch.length;
+  }
+  return index == registers_count && at == text.size() ? std::optional{found} : std::nullopt;
 }
 
 // The estimator is that of O. Ertl, "New cardinality estimation algorithms for HyperLogLog
@@ -105,6 +173,41 @@ bool observe_dense(std::string& text, Observation observation) {
   return true;
 }
 
+std::optional<bool> observe_sparse(std::string& text, Observation observation) {
+  if (observation.rank > sparse_rank_max) return std::nullopt;
+  const std::optional<SparsePlace> place = locate_register(text, observation.index);
+  if (!place) return std::nullopt;
+  // The raised register may join either neighbour, so both are encoded again with it.
+  std::string runs;
+  Stretch pending;
+  const auto add = [&](unsigned rank, std::size_t length) {
+    if (length == 0) return;
+    if (rank != pending.rank) append_stretch(runs, std::exchange(pending, {rank, 0}));
+    pending.length += length;
+  };
+  std::size_t at = place->offset;
+  std::size_t index = place->index;
+  Stretch own = take_stretch(text, at);
+  if (index + own.length <= observation.index) {
+    add(own.rank, own.length);
+    index += own.length;
+    own = take_stretch(text, at);
+  }
+  if (own.rank >= observation.rank) return false;
+  add(own.rank, observation.index - index);
+  add(observation.rank, 1);
+  add(own.rank, index + own.length - observation.index - 1);
+  if (at < text.size()) {
+    const Stretch after = take_stretch(text, at);
+    add(after.rank, after.length);
+  }
+  append_stretch(runs, pending);
+  if (text.size() - (at - place->offset) + runs.size() > sparse_size_max) return std::nullopt;
+  text.replace(place->offset, at - place->offset, runs);
+  sparse_header().copy(text.data(), header_size);
+  return true;
+}
+
 bool Sketch::observe(Observation observation) {
   if (registers_[observation.index] >= observation.rank) return false;
   registers_[observation.index] = observation.rank;
@@ -151,29 +254,19 @@ std::int64_t Sketch::estimate() const {
 bool Sketch::append_runs(std::string& text) const {
   for (std::size_t index = 0; index < registers_count;) {
     const unsigned rank = registers_[index];
-    const std::size_t end =
-        rank == 0 ? registers_count : std::min(index + rank_run_max, registers_count);
     const std::size_t first = index;
-    while (index < end && registers_[index] == rank) ++index;
-    const std::size_t stored_length = index - first - 1;
-    if (stored_length >= short_zeros_max)
-      text += static_cast<char>(long_zeros_bit | stored_length >> 8);
-    text += static_cast<char>(rank == 0 ? stored_length
-                                        : rank_bit + (rank - 1) * rank_run_max + stored_length);
+    while (index < registers_count && registers_[index] == rank) ++index;
+    append_stretch(text, {rank, index - first});
     if (rank > sparse_rank_max || text.size() > sparse_size_max) return false;
   }
   return true;
 }
 
 std::string Sketch::encode() const {
-  std::string text = "HYLL";
+  std::string text = sparse_header();
+  if (!is_dense_ && append_runs(text)) return text;
   text.resize(header_size);
-  mark_count_stale(text);
-  if (!is_dense_ && append_runs(text)) {
-    text[encoding_at] = 1;
-    return text;
-  }
-  text.resize(header_size);
+  text[encoding_at] = 0;
   text.resize(dense_size);
   for (std::size_t i = 0; i < registers_count; ++i) observe_dense(text, {i, registers_[i]});
   return text;

@@ -7,6 +7,7 @@
 
 #include <array>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 
@@ -15,6 +16,8 @@ namespace parley::kv::hyperloglog {
 inline constexpr std::size_t registers_count = 16'384;
 inline constexpr std::size_t header_size = 16;
 inline constexpr std::size_t dense_size = header_size + registers_count * 6 / 8;
+inline constexpr std::size_t sparse_size_max =
+    3'000;  ///< Redis's default for hll-sparse-max-bytes.
 
 /// What an element contributes: a lower bound for one register.
 struct Observation {
@@ -30,6 +33,10 @@ bool is_sketch(std::string_view text);
 bool is_dense(std::string_view text);
 /// Raises a register of a dense sketch without decoding the others. Returns whether it changed.
 bool observe_dense(std::string& text, Observation observation);
+/// The same for a sparse sketch. A changed text is what
+/// Sketch::encode would return. The result is nullopt, and the text is unchanged, if only a Sketch
+/// can tell that: the text is corrupt, has other runs than `encode` writes, or has to become dense.
+std::optional<bool> observe_sparse(std::string& text, Observation observation);
 
 /// The decoded registers.
 class Sketch {

@@ -10,12 +10,14 @@
 namespace parley::kv::sets {
 namespace {
 
-Elements all_members(Call& call, const Set* set) {
-  return set == nullptr ? Elements{} : elements_of(call.meter, set->tree(), {0, set->size()});
+template <class Items>
+auto all_members(Call& call, const Items& items) {
+  return elements_of(call.meter, items, {0, items.size()});
 }
 
 /// An array with that shape, in numeric order if the members are few and all are integers.
-CommandReply members_reply(Call& call, Elements members,
+template <class Pointers>
+CommandReply members_reply(Call& call, Pointers members,
                            CommandReply::Shape shape = CommandReply::Shape::Set) {
   Set::sort_integers(members);
   CommandReply reply = elements_reply(call, members);
@@ -23,8 +25,36 @@ CommandReply members_reply(Call& call, Elements members,
   return reply;
 }
 
-CommandReply membership_reply(const Set* set, std::string_view member) {
-  return number_reply(set != nullptr && set->contains(member) ? 1 : 0);
+CommandReply all_members_reply(Call& call, const CollectionView& set, CommandReply::Shape shape) {
+  return set.with_elements(
+      [&](const auto& items) { return members_reply(call, all_members(call, items), shape); });
+}
+
+CommandReply membership_reply(const CollectionView& set, std::string_view member) {
+  return number_reply(set.find(member) ? 1 : 0);
+}
+
+/// SPOP on a set that exists. Precondition: the count is not 0.
+template <class Items>
+CommandReply pop_random_members(Call& call, const Items& items, std::size_t count) {
+  const bool has_count = call.words.size() == 3;
+  const bool takes_all = count >= items.size();
+  const auto members = takes_all ? all_members(call, items)
+                                 : sample_of(call.meter, items, count, call.keys.chance());
+  if (call.meter.is_exceeded()) return {};
+  CommandReply reply =
+      has_count ? members_reply(call, members) : element_reply(call, members.front()->key());
+  if (is_failure(reply)) return reply;
+  note_pop(call, call.words[1], Pops::Source::Set, reply);
+  if (takes_all) {
+    call.keys.erase_emptied(call.words[1]);
+    call.keys.notify(EventClass::Set, call.name, call.words[1]);
+    call.keys.notify(EventClass::Generic, "del", call.words[1]);
+  } else {
+    Edit<Set> set = call.keys.edit<Set>(call.words[1], call.name);
+    for (const auto* const member : members) set.erase(member->key());
+  }
+  return reply;
 }
 
 /// Appends the result to `members`, until they are `limit`. A limit of 0 is none.
@@ -75,45 +105,45 @@ CommandReply store_combined(Call& call, Operation operation) {
 CommandReply run_sadd(Call& call) {
   Edit<Set> set = call.keys.edit<Set>(call.words[1], call.name);
   if (set.wrong_type()) return wrong_type();
-  const std::size_t size_before = set->size();
-  for (const std::string_view member : call.words.subspan(2)) set->add(member);
-  set.set_changed(set->size() > size_before);
-  return number_reply(set->size() - size_before);
+  const std::size_t size_before = set.size();
+  for (const std::string_view member : call.words.subspan(2)) set.add(member);
+  set.set_changed(set.size() > size_before);
+  return number_reply(set.size() - size_before);
 }
 
 CommandReply run_sismember(Call& call) {
-  const Found<Set> set = call.keys.find_as<Set>(call.words[1]);
-  return set.wrong_type ? wrong_type() : membership_reply(set.value, call.words[2]);
+  const CollectionView set{call.keys, call.words[1], Type::Set};
+  return set.wrong_type() ? wrong_type() : membership_reply(set, call.words[2]);
 }
 
 CommandReply run_smismember(Call& call) {
-  const Found<Set> set = call.keys.find_as<Set>(call.words[1]);
-  if (set.wrong_type) return wrong_type();
+  const CollectionView set{call.keys, call.words[1], Type::Set};
+  if (set.wrong_type()) return wrong_type();
   if (!call.take_room(reply_item_charge * (call.words.size() - 2))) return call.no_room();
   CommandReply::Array items;
   items.reserve(call.words.size() - 2);
   for (const std::string_view member : call.words.subspan(2)) {
-    items.push_back(membership_reply(set.value, member));
+    items.push_back(membership_reply(set, member));
   }
   return {std::move(items)};
 }
 
 CommandReply run_smembers(Call& call) {
-  const Found<Set> set = call.keys.find_as<Set>(call.words[1]);
-  return set.wrong_type ? wrong_type() : members_reply(call, all_members(call, set.value));
+  const CollectionView set{call.keys, call.words[1], Type::Set};
+  return set.wrong_type() ? wrong_type() : all_members_reply(call, set, CommandReply::Shape::Set);
 }
 
 CommandReply run_smove(Call& call) {
-  const Found<Set> source = call.keys.find_as<Set>(call.words[1]);
-  if (source.wrong_type) return wrong_type();
-  if (source.value == nullptr) return number_reply(0);
-  if (call.keys.find_as<Set>(call.words[2]).wrong_type) return wrong_type();
+  const CollectionView source{call.keys, call.words[1], Type::Set};
+  if (source.wrong_type()) return wrong_type();
+  if (source.empty()) return number_reply(0);
+  if (CollectionView{call.keys, call.words[2], Type::Set}.wrong_type()) return wrong_type();
   const std::string_view member = call.words[3];
-  if (!source.value->contains(member)) return number_reply(0);
+  if (!source.find(member)) return number_reply(0);
   if (call.words[1] == call.words[2]) return number_reply(1);
-  call.keys.edit<Set>(call.words[1], "srem")->erase(member);
+  call.keys.edit<Set>(call.words[1], "srem").erase(member);
   Edit<Set> target = call.keys.edit<Set>(call.words[2], "sadd");
-  target.set_changed(target->add(member));
+  target.set_changed(target.add(member));
   return number_reply(1);
 }
 
@@ -122,45 +152,28 @@ CommandReply run_spop(Call& call) {
   const bool has_count = call.words.size() == 3;
   const std::optional<std::size_t> count = has_count ? parse_count(call.words[2]) : 1;
   if (!count) return count_not_positive();
-  const Found<Set> found = call.keys.find_as<Set>(call.words[1]);
-  if (found.wrong_type) return wrong_type();
-  if (found.value == nullptr && !has_count) return {};
-  if (found.value == nullptr || *count == 0) return members_reply(call, {});
-  const bool takes_all = *count >= found.value->size();
-  const Elements members =
-      takes_all ? all_members(call, found.value)
-                : sample_of(call.meter, found.value->tree(), *count, call.keys.chance());
-  if (call.meter.is_exceeded()) return {};
-  CommandReply reply =
-      has_count ? members_reply(call, members) : element_reply(call, members.front()->key());
-  if (is_failure(reply)) return reply;
-  note_pop(call, call.words[1], Pops::Source::Set, reply);
-  if (takes_all) {
-    call.keys.erase_emptied(call.words[1]);
-    call.keys.notify(EventClass::Set, call.name, call.words[1]);
-    call.keys.notify(EventClass::Generic, "del", call.words[1]);
-  } else {
-    Edit<Set> set = call.keys.edit<Set>(call.words[1], call.name);
-    for (const Entry* const member : members) set->erase(EntryPointer { *member } -> key());
-  }
-  return reply;
+  const CollectionView set{call.keys, call.words[1], Type::Set};
+  if (set.wrong_type()) return wrong_type();
+  if (set.empty() && !has_count) return {};
+  if (set.empty() || *count == 0) return members_reply(call, Elements{});
+  return set.with_elements(
+      [&](const auto& items) { return pop_random_members(call, items, *count); });
 }
 
 CommandReply run_srandmember(Call& call) {
   RandomChoice choice;
   if (Refusal refusal = choice.parse(call.words)) return *refusal;
-  const Found<Set> set = call.keys.find_as<Set>(call.words[1]);
-  if (set.wrong_type) return wrong_type();
-  if (set.value == nullptr) return choice.reply(call, nullptr);
-  if (!choice.takes_all(set.value->size())) return choice.reply(call, &set.value->tree());
-  return members_reply(call, all_members(call, set.value), CommandReply::Shape::Plain);
+  const CollectionView set{call.keys, call.words[1], Type::Set};
+  if (set.wrong_type()) return wrong_type();
+  if (set.empty() || !choice.takes_all(set.size())) return choice.reply(call, set);
+  return all_members_reply(call, set, CommandReply::Shape::Plain);
 }
 
 CommandReply run_sscan(Call& call) {
   const Found<Set> set = call.keys.find_as<Set>(call.words[1]);
   if (set.value == nullptr) return scan_elements(call, {.wrong_type = set.wrong_type});
   Elements all =
-      set.value->size() <= Set::small_size_max ? all_members(call, set.value) : Elements{};
+      set.value->size() <= Set::small_size_max ? all_members(call, set.value->tree()) : Elements{};
   if (!Set::sort_integers(all)) all.clear();
   return scan_elements(call, {.by_hash = &set.value->tree(), .all = std::move(all)});
 }

@@ -8,6 +8,23 @@
 #include "plugins/object/kv/elements.h"
 
 namespace parley::kv {
+namespace {
+
+template <class Item>
+bool sort_if_integers(std::vector<const Item*>& members) {
+  if (members.size() > Set::small_size_max) return false;
+  std::vector<std::pair<std::int64_t, const Item*>> numbered;
+  for (const Item* const member : members) {
+    const std::optional<std::int64_t> number = parse_integer(member->key());
+    if (!number) return false;
+    numbered.emplace_back(*number, member);
+  }
+  std::ranges::sort(numbered, {}, [](const auto& one) { return one.first; });
+  std::ranges::transform(numbered, members.begin(), [](const auto& one) { return one.second; });
+  return true;
+}
+
+}  // namespace
 
 std::unique_ptr<Set> Set::read(PartReader& in, ChargeLimit charge_max) {
   return read_elements<Set>(in, charge_max, [&](Set& set) {
@@ -16,17 +33,12 @@ std::unique_ptr<Set> Set::read(PartReader& in, ChargeLimit charge_max) {
   });
 }
 
-bool Set::sort_integers(std::vector<const Entry*>& members) {
-  if (members.size() > small_size_max) return false;
-  std::vector<std::pair<std::int64_t, const Entry*>> numbered;
-  for (const Entry* const member : members) {
-    const std::optional<std::int64_t> number = parse_integer(member->key());
-    if (!number) return false;
-    numbered.emplace_back(*number, member);
-  }
-  std::ranges::sort(numbered, {}, [](const auto& one) { return one.first; });
-  std::ranges::transform(numbered, members.begin(), [](const auto& one) { return one.second; });
-  return true;
+bool Set::sort_integers(Elements& members) {
+  return sort_if_integers(members);
+}
+
+bool Set::sort_integers(PackedSelection& members) {
+  return sort_if_integers(members);
 }
 
 std::uint64_t Set::write(Writer& out, std::uint64_t position, std::size_t size) const {

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "plugins/object/kv/collection.h"
+#include "plugins/object/kv/packed_elements.h"
 
 namespace parley::kv {
 
@@ -20,6 +21,7 @@ class Set final : public Collection {
   static std::unique_ptr<Set> read(PartReader& in, ChargeLimit charge_max);
   /// Sorts the members by value if they are few and all are integers. False if they are not.
   static bool sort_integers(std::vector<const Entry*>& members);
+  static bool sort_integers(std::vector<const Element*>& members);
 
   Type type() const override { return type_id; }
   std::unique_ptr<Collection> clone() const override { return std::make_unique<Set>(*this); }
@@ -31,9 +33,6 @@ class Set final : public Collection {
   std::vector<Tree> trees() const override { return {members_}; }
 
   const Tree& tree() const { return members_; }
-  bool contains(std::string_view member) const {
-    return members_.find(hash_of(member), member) != nullptr;
-  }
 
   /// True if the member is new.
   bool add(std::string_view member);

@@ -7,7 +7,6 @@
 #include <vector>
 
 #include "plugins/object/kv/element_commands.h"
-#include "plugins/object/kv/hash/hash.h"
 #include "plugins/object/kv/list/list.h"
 #include "plugins/object/kv/set/set.h"
 #include "plugins/object/kv/sorted_set/sorted_set.h"
@@ -61,8 +60,8 @@ class Pattern {
     if (entry == nullptr || type_of(*entry) != (field_.empty() ? Type::String : Type::Hash))
       return std::nullopt;
     if (field_.empty()) return entry->string();
-    const auto value = Hash::value_in(*entry, field_, call.keys.expired_to_ms());
-    return value ? Text{StringValue{*value}} : std::nullopt;
+    const auto field = CollectionView{*entry}.find_live(field_, call.keys.expired_to_ms());
+    return field ? Text{StringValue{field->value()}} : std::nullopt;
   }
 
  private:

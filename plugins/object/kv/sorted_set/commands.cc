@@ -55,10 +55,10 @@ CommandReply add_members(Call& call, const AddOptions& options, Words pairs,
   std::optional<double> accepted;
   for (std::size_t i = 0; i < scores.size(); ++i) {
     const std::string_view member = pairs[2 * i + 1];
-    const Entry* const entry = set->find(member);
-    if (entry == nullptr ? options.xx : options.nx) continue;
+    const std::optional<Element> entry = set.find(member);
+    if (entry ? options.nx : options.xx) continue;
     double score = scores[i];
-    if (entry != nullptr) {
+    if (entry) {
       const double old = SortedSet::score_of(*entry);
       if (options.incr) score += old;
       // INCR has only one pair, so nothing has changed yet.
@@ -66,43 +66,45 @@ CommandReply add_members(Call& call, const AddOptions& options, Words pairs,
       if ((options.gt && score <= old) || (options.lt && score >= old)) continue;
     }
     accepted = score;
-    if (entry != nullptr && score == SortedSet::score_of(*entry)) continue;
-    if (set->put(member, score) || options.ch) ++counted;
+    if (entry && score == SortedSet::score_of(*entry)) continue;
+    if (set.put(member, score) || options.ch) ++counted;
     set.set_changed(true);
   }
   if (!options.incr) return number_reply(counted);
   return accepted ? score_reply(*accepted) : CommandReply{};
 }
 
-CommandReply member_score_reply(const SortedSet* set, std::string_view member) {
-  const Entry* const entry = set == nullptr ? nullptr : set->find(member);
-  return entry == nullptr ? CommandReply{} : score_reply(SortedSet::score_of(*entry));
+CommandReply member_score_reply(const CollectionView& set, std::string_view member) {
+  const std::optional<Element> entry = set.find(member);
+  return entry ? score_reply(SortedSet::score_of(*entry)) : CommandReply{};
 }
 
 CommandReply rank_reply(const Call& call, bool reversed) {
   if (call.words.size() > 4) return wrong_arity(call.name);
   const bool with_score = call.words.size() == 4;
   if (with_score && !is_word(call.words[3], "withscore")) return syntax_error();
-  const Found<SortedSet> set = call.keys.find_as<SortedSet>(call.words[1]);
-  if (set.wrong_type) return wrong_type();
-  const Entry* const entry = set.value == nullptr ? nullptr : set.value->find(call.words[2]);
-  if (entry == nullptr) return with_score ? null_array_reply() : CommandReply{};
-  const std::size_t rank = set.value->rank_of(*entry);
-  CommandReply reply = number_reply(reversed ? set.value->size() - 1 - rank : rank);
+  const CollectionView set{call.keys, call.words[1], Type::SortedSet};
+  if (set.wrong_type()) return wrong_type();
+  const std::optional<Element> entry = set.find(call.words[2]);
+  if (!entry) return with_score ? null_array_reply() : CommandReply{};
+  const std::size_t rank = set.rank_of(*entry);
+  CommandReply reply = number_reply(reversed ? set.size() - 1 - rank : rank);
   if (!with_score) return reply;
   return pair_reply(std::move(reply), score_reply(SortedSet::score_of(*entry)));
 }
 
 /// Removes members from the key's set, and replies with them as pairs.
-CommandReply take_members(Call& call, std::string_view key, const SortedSet& set, bool lowest,
+CommandReply take_members(Call& call, std::string_view key, const CollectionView& set, bool lowest,
                           std::size_t count) {
   const IndexRange range = range_at_end(lowest, count, set.size());
-  CommandReply reply =
-      elements_reply(call, elements_of(call.meter, set.tree(), range, !lowest), Shown::KeyAndScore);
+  CommandReply reply = set.with_elements([&](const auto& members) {
+    return elements_reply(call, elements_of(call.meter, members, range, !lowest),
+                          Shown::KeyAndScore);
+  });
   if (!is_failure(reply) && range.count > 0) {
     note_pop(call, key, Pops::Source::SortedSet, reply);
     call.keys.edit<SortedSet>(key, lowest ? "zpopmin" : "zpopmax")
-        ->erase_ranks(range.first, range.count);
+        .erase_ranks(range.first, range.count);
   }
   return reply;
 }
@@ -116,10 +118,10 @@ CommandReply pop_members(Call& call, bool lowest) {
   const bool has_count = call.words.size() == 3;
   const std::optional<std::size_t> count = has_count ? parse_count(call.words[2]) : 1;
   if (!count) return count_not_positive();
-  const Found<SortedSet> set = call.keys.find_as<SortedSet>(call.words[1]);
-  if (set.wrong_type) return wrong_type();
-  if (set.value == nullptr) return {CommandReply::Array{}};
-  CommandReply pairs = take_members(call, call.words[1], *set.value, lowest, *count);
+  const CollectionView set{call.keys, call.words[1], Type::SortedSet};
+  if (set.wrong_type()) return wrong_type();
+  if (set.empty()) return {CommandReply::Array{}};
+  CommandReply pairs = take_members(call, call.words[1], set, lowest, *count);
   if (has_count || is_failure(pairs)) return pairs;
   return std::move(items_of(pairs).front());
 }
@@ -127,13 +129,14 @@ CommandReply pop_members(Call& call, bool lowest) {
 CommandReply blocking_pop_member(Call& call, bool lowest) {
   if (Refusal refusal = check_timeout(call.words.back(), call.keys.now_ms())) return *refusal;
   const Words keys = call.words.subspan(1, call.words.size() - 2);
-  return pop_from_first<SortedSet>(call, keys, [&](std::string_view key, const SortedSet& set) {
-    CommandReply pairs = take_members(call, key, set, lowest, 1);
-    if (is_failure(pairs)) return pairs;
-    CommandReply::Array items = std::move(items_of(items_of(pairs).front()));
-    items.insert(items.begin(), text_reply(key));
-    return CommandReply{std::move(items)};
-  });
+  return pop_from_first<SortedSet>(
+      call, keys, [&](std::string_view key, const CollectionView& set) {
+        CommandReply pairs = take_members(call, key, set, lowest, 1);
+        if (is_failure(pairs)) return pairs;
+        CommandReply::Array items = std::move(items_of(items_of(pairs).front()));
+        items.insert(items.begin(), text_reply(key));
+        return CommandReply{std::move(items)};
+      });
 }
 
 /// ZSCAN returns scores as strings. Of a small set, Redis prints large integers in full.
@@ -161,18 +164,18 @@ CommandReply run_zadd(Call& call) {
 }
 
 CommandReply run_zscore(Call& call) {
-  const Found<SortedSet> set = call.keys.find_as<SortedSet>(call.words[1]);
-  return set.wrong_type ? wrong_type() : member_score_reply(set.value, call.words[2]);
+  const CollectionView set{call.keys, call.words[1], Type::SortedSet};
+  return set.wrong_type() ? wrong_type() : member_score_reply(set, call.words[2]);
 }
 
 CommandReply run_zmscore(Call& call) {
-  const Found<SortedSet> set = call.keys.find_as<SortedSet>(call.words[1]);
-  if (set.wrong_type) return wrong_type();
+  const CollectionView set{call.keys, call.words[1], Type::SortedSet};
+  if (set.wrong_type()) return wrong_type();
   if (!call.take_room(reply_item_charge * (call.words.size() - 2))) return call.no_room();
   CommandReply::Array scores;
   scores.reserve(call.words.size() - 2);
   for (const std::string_view member : call.words.subspan(2)) {
-    scores.push_back(member_score_reply(set.value, member));
+    scores.push_back(member_score_reply(set, member));
   }
   return {std::move(scores)};
 }
@@ -204,7 +207,7 @@ CommandReply run_bzpopmax(Call& call) {
 CommandReply run_zmpop(Call& call) {
   MultiPop wanted;
   if (Refusal refusal = wanted.parse(call, "min", "max")) return *refusal;
-  const auto pop = [&](std::string_view key, const SortedSet& set) {
+  const auto pop = [&](std::string_view key, const CollectionView& set) {
     CommandReply pairs = take_members(call, key, set, wanted.from_front, wanted.count);
     if (is_failure(pairs)) return pairs;
     pairs.shape = CommandReply::Shape::Plain;  // They are nested in RESP2 as well.
@@ -216,13 +219,13 @@ CommandReply run_zmpop(Call& call) {
 CommandReply run_zrandmember(Call& call) {
   RandomChoice choice;
   if (Refusal refusal = choice.parse(call.words, "withscores", Shown::KeyAndScore)) return *refusal;
-  const Found<SortedSet> set = call.keys.find_as<SortedSet>(call.words[1]);
-  if (set.wrong_type) return wrong_type();
-  if (set.value == nullptr) return choice.reply(call, nullptr);
-  const Tree& members = set.value->tree();
-  if (!choice.takes_all(members.size())) return choice.reply(call, &members);
-  return elements_reply(call, elements_of(call.meter, members, {0, members.size()}, true),
-                        choice.shown);
+  const CollectionView set{call.keys, call.words[1], Type::SortedSet};
+  if (set.wrong_type()) return wrong_type();
+  if (set.empty() || !choice.takes_all(set.size())) return choice.reply(call, set);
+  return set.with_elements([&](const auto& members) {
+    return elements_reply(call, elements_of(call.meter, members, {0, members.size()}, true),
+                          choice.shown);
+  });
 }
 
 CommandReply run_zscan(Call& call) {

@@ -62,12 +62,12 @@ Refusal parse_range(By by, std::string_view min, std::string_view max, Range& ra
 }
 
 /// Like SortedSet::count_below. As in Redis, it is unspecified unless all scores are equal.
-std::size_t count_before(const SortedSet& set, const LexBound& bound, bool or_equal) {
+std::size_t count_before(const CollectionView& set, const LexBound& bound, bool or_equal) {
   std::size_t low = bound.kind == '+' ? set.size() : 0;
   std::size_t high = bound.kind == '-' ? 0 : set.size();
   while (low < high) {
     const std::size_t middle = low + (high - low) / 2;
-    const int order = set.tree().at(middle)->key().compare(bound.member);
+    const int order = set.at(middle).key().compare(bound.member);
     if (order < 0 || (order == 0 && or_equal)) {
       low = middle + 1;
     } else {
@@ -78,7 +78,7 @@ std::size_t count_before(const SortedSet& set, const LexBound& bound, bool or_eq
 }
 
 /// `reversed`: a range of ranks counts from the highest score.
-IndexRange ranks_of(const SortedSet& set, const Range& range, bool reversed = false) {
+IndexRange ranks_of(const CollectionView& set, const Range& range, bool reversed = false) {
   const auto from_to = [](std::size_t first, std::size_t end) {
     return IndexRange{first, std::max(first, end) - first};
   };
@@ -136,21 +136,22 @@ struct RangeQuery {
     return std::nullopt;
   }
 
-  /// `words` start with the key.
-  Refusal select(const Call& call, Words words, Elements& members) {
-    if (Refusal refusal = parse_options(words.subspan(3))) return refusal;
+  /// Calls `reply` with pointers to the selected members. `words` start with the key.
+  template <class Reply>
+  CommandReply select(const Call& call, Words words, const Reply& reply) {
+    if (Refusal refusal = parse_options(words.subspan(3))) return *refusal;
     const By kind = by.value_or(By::Rank);
     const bool descends = reversed.value_or(false);
     const bool max_first = descends && kind != By::Rank;
     Range range;
     if (Refusal refusal =
             parse_range(kind, words[max_first ? 2 : 1], words[max_first ? 1 : 2], range)) {
-      return refusal;
+      return *refusal;
     }
-    const Found<SortedSet> set = call.keys.find_as<SortedSet>(words[0]);
-    if (set.wrong_type) return wrong_type();
-    if (set.value == nullptr) return std::nullopt;
-    IndexRange ranks = ranks_of(*set.value, range, descends);
+    const CollectionView set{call.keys, words[0], Type::SortedSet};
+    if (set.wrong_type()) return wrong_type();
+    if (set.empty()) return reply(Elements{});
+    IndexRange ranks = ranks_of(set, range, descends);
     if (kind != By::Rank) {
       // As unsigned numbers, a negative offset skips all members and a negative limit is none.
       const std::size_t skipped = std::min(static_cast<std::size_t>(offset), ranks.count);
@@ -158,25 +159,26 @@ struct RangeQuery {
       if (descends) page = page.mirrored(ranks.count);
       ranks = {ranks.first + page.first, page.count};
     }
-    members = elements_of(call.meter, set.value->tree(), ranks, descends);
-    return std::nullopt;
+    return set.with_elements([&](const auto& members) {
+      return reply(elements_of(call.meter, members, ranks, descends));
+    });
   }
 };
 
 CommandReply reply_range(Call& call, RangeQuery query) {
-  Elements members;
-  if (Refusal refusal = query.select(call, call.words.subspan(1), members)) return *refusal;
-  return elements_reply(call, members, query.with_scores ? Shown::KeyAndScore : Shown::Key);
+  return query.select(call, call.words.subspan(1), [&](const auto& members) {
+    return elements_reply(call, members, query.with_scores ? Shown::KeyAndScore : Shown::Key);
+  });
 }
 
 CommandReply count_range(Call& call, By by, bool removes) {
   Range range;
   if (Refusal refusal = parse_range(by, call.words[2], call.words[3], range)) return *refusal;
-  const Found<SortedSet> set = call.keys.find_as<SortedSet>(call.words[1]);
-  if (set.wrong_type) return wrong_type();
-  const IndexRange ranks = set.value == nullptr ? IndexRange{} : ranks_of(*set.value, range);
+  const CollectionView set{call.keys, call.words[1], Type::SortedSet};
+  if (set.wrong_type()) return wrong_type();
+  const IndexRange ranks = set.empty() ? IndexRange{} : ranks_of(set, range);
   if (removes && ranks.count > 0) {
-    call.keys.edit<SortedSet>(call.words[1], call.name)->erase_ranks(ranks.first, ranks.count);
+    call.keys.edit<SortedSet>(call.words[1], call.name).erase_ranks(ranks.first, ranks.count);
   }
   return number_reply(ranks.count);
 }
@@ -208,15 +210,15 @@ CommandReply run_zrevrangebylex(Call& call) {
 }
 
 CommandReply run_zrangestore(Call& call) {
-  Elements members;
-  RangeQuery query{.stores = true};
-  if (Refusal refusal = query.select(call, call.words.subspan(2), members)) return *refusal;
-  std::uint64_t charge = 0;
-  for (const Entry* const member : members) charge += SortedSet::member_charge + member->bytes();
-  return store_result(call, call.words[1], charge, [&] {
-    auto set = std::make_unique<SortedSet>();
-    for (const Entry* const member : members) set->put(member->key(), SortedSet::score_of(*member));
-    return set;
+  return RangeQuery{.stores = true}.select(call, call.words.subspan(2), [&](const auto& members) {
+    std::uint64_t charge = 0;
+    for (const auto* const member : members) charge += SortedSet::member_charge + member->bytes();
+    return store_result(call, call.words[1], charge, [&] {
+      auto set = std::make_unique<SortedSet>();
+      for (const auto* const member : members)
+        set->put(member->key(), SortedSet::score_of(*member));
+      return set;
+    });
   });
 }
 

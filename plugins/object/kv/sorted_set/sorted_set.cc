@@ -12,10 +12,6 @@ namespace {
 
 constexpr std::uint64_t sign_bit = std::uint64_t{1} << 63;
 
-std::uint64_t bits_of(double score) {
-  return score == 0 ? 0 : std::bit_cast<std::uint64_t>(score);
-}
-
 /// Maps the bits of scores to integers that compare as the scores do.
 std::uint64_t order_of(std::uint64_t bits) {
   return (bits & sign_bit) != 0 ? ~bits : bits | sign_bit;
@@ -48,18 +44,18 @@ bool SortedSet::defragment(Defragmentation& run) {
   return run.visit(0, by_score_, twin) && run.visit(1, by_member_);
 }
 
-std::size_t SortedSet::rank_of(const Entry& member) const {
+std::size_t SortedSet::rank_of(const Element& member) const {
   return by_score_.lower_bound(sorted_sets::order_of(member.version()), member.key()).rank();
 }
 
 std::size_t SortedSet::count_below(double score, bool or_equal) const {
-  const std::uint64_t order = sorted_sets::order_of(sorted_sets::bits_of(score));
+  const std::uint64_t order = sorted_sets::order_of(bits_of(score));
   return by_score_.lower_bound(or_equal ? order + 1 : order).rank();
 }
 
 bool SortedSet::put(std::string_view member, double score) {
   const std::uint64_t hash = hash_of(member);
-  const std::uint64_t bits = sorted_sets::bits_of(score);
+  const std::uint64_t bits = bits_of(score);
   EntryPointer entry = EntryPointer::make(member, {}, bits);
   const Tree::Cursor at = by_member_.lower_bound(hash, member);
   const bool is_new = !at.is(hash, member);

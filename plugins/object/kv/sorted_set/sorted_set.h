@@ -8,6 +8,7 @@
 #include <bit>
 
 #include "plugins/object/kv/collection.h"
+#include "plugins/object/kv/packed_elements.h"
 
 namespace parley::kv {
 
@@ -22,6 +23,10 @@ class SortedSet final : public Collection {
   /// See read_collection.
   static std::unique_ptr<SortedSet> read(PartReader& in, ChargeLimit charge_max);
   static double score_of(const Entry& member) { return std::bit_cast<double>(member.version()); }
+  static double score_of(const Element& member) { return std::bit_cast<double>(member.version()); }
+  static std::uint64_t bits_of(double score) {
+    return score == 0 ? 0 : std::bit_cast<std::uint64_t>(score);
+  }
 
   Type type() const override { return type_id; }
   std::unique_ptr<Collection> clone() const override { return std::make_unique<SortedSet>(*this); }
@@ -41,8 +46,8 @@ class SortedSet final : public Collection {
   const Entry* find(std::string_view member) const {
     return by_member_.find(hash_of(member), member);
   }
-  /// Precondition: the entry is in this set.
-  std::size_t rank_of(const Entry& member) const;
+  /// Precondition: the member is in this set.
+  std::size_t rank_of(const Element& member) const;
   /// The number of members with a lower score, and with `or_equal` also those with this score.
   std::size_t count_below(double score, bool or_equal) const;
 

@@ -197,7 +197,7 @@ TEST_F(CollectionsTest, EveryMemberIsFoundRightAfterItWasAdded) {
   for (int i = 0; i < 20'000; ++i) {
     const std::string member = std::to_string(i);
     ASSERT_TRUE(set.add(member));
-    ASSERT_TRUE(set.contains(member)) << member;
+    ASSERT_TRUE(CollectionView{set}.find(member).has_value()) << member;
   }
 }
 
