@@ -141,6 +141,7 @@ Plan returned_jobs_plan() {
 TEST(RedisWorkloadTest, EveryJobIsDeliveredOrStaysQueuedInOrder) {
   for (const auto& [deployment, seeds] : {std::pair{"kv_redis_store.toml", 40U},
                                           {"kv_chain.toml", 10U},
+                                          {"kv_redis_standby.toml", 10U},
                                           {"kv_raft.toml", 4U},
                                           {"byzantine/pbft.toml", 4U}}) {
     const CampaignReport report =
