@@ -30,12 +30,13 @@ bool TrustingFollower::is_behind() const {
 
 void TrustingFollower::on_order(const FeedOrder& order, Effects& effects) {
   wants_events_ = order.mode == FeedOrder::Mode::Events;
+  skips_events_ = order.skips_events;
   for (auto& [replica, report] : reports_) ++report.age;
   std::erase_if(reports_, [](const auto& each) { return each.second.age > report_age_max; });
   if (order.start) {
     restart(*order.start, nullptr);
   } else if (has_begun_) {
-    review(order.skips_events);
+    review();
   }
   order.sources.for_each(
       [&](PrincipalId replica) { effects.push_back(message_to(replica, Poll{position_query})); });
@@ -61,7 +62,7 @@ void TrustingFollower::move_to(std::uint64_t position) {
   partial_ = Bytes{};
 }
 
-void TrustingFollower::review(bool skips_events) {
+void TrustingFollower::review() {
   const bool has_advanced = std::exchange(has_new_part_, false);
   stalled_for_ = std::min(stalled_for_ + 1, feed_stall_max);
   if (reports_.empty()) return;
@@ -72,8 +73,8 @@ void TrustingFollower::review(bool skips_events) {
     if (is_behind()) restart(furthest, std::make_shared<char>());
     return;
   }
-  if (furthest > position_ && (!wants_events_ || skips_events)) {
-    if (!wants_events_) journal_.skip_to(furthest);
+  if (furthest > position_ && !wants_events_) {
+    journal_.skip_to(furthest);
     move_to(furthest);
   }
   if (has_advanced || position_ >= std::min(target_, furthest)) {
@@ -106,6 +107,7 @@ void TrustingFollower::on_batch(PrincipalId replica, const Batch& batch, Effects
     Report& report = reports_[replica];
     report = {.position = reached, .lacks_events = report.lacks_events};
     if (!has_begun_) restart(reached, std::make_shared<char>());
+    if (skips_events_ && wants_events_ && reached > position_) move_to(reached);
     if (feeder_) return;
     feeder_ = replica;
     return poll(true, effects);

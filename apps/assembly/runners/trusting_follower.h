@@ -40,7 +40,7 @@ class TrustingFollower {
 
   void restart(std::uint64_t position, std::shared_ptr<const void> history);
   void move_to(std::uint64_t position);
-  void review(bool skips_events);
+  void review();
   void choose_feeder(std::uint64_t furthest);
   void take_parts(PrincipalId replica, const Batch& batch);
   bool append_entry(std::uint64_t position, ByteView entry);
@@ -48,6 +48,7 @@ class TrustingFollower {
 
   bool has_begun_ = false;
   bool wants_events_ = false;
+  bool skips_events_ = false;  ///< The seeded bug: it takes a replica's position for its own.
   std::shared_ptr<const void> history_{};
   Journal journal_{};
   std::uint64_t position_ = 0;

@@ -65,27 +65,6 @@ TEST_P(MembersTest, AFourthTakesTheSeatOfOneThatDied) {
   cluster.stop_all();
 }
 
-// Goal: a subscriber and a blocked client stay connected and miss nothing, whichever replica
-// supplies the events of their node.
-TEST_P(MembersTest, ClientsOfAStandbyOutlastItsReplicaAndTheLossOfAMember) {
-  ShippedCluster cluster{"kv.toml", edits(), {"r4"}};
-  cluster.start_all();
-  const auto change = [&](const std::string& words) {
-    const Finished changed = run_parley("objects members " + cluster.file() + " kv " + words);
-    EXPECT_EQ(changed.status, 0) << words << ": " << changed.output;
-  };
-  // The standby may have replaced a member that started late.
-  for (const char* words : {"remove r4", "add r1", "add r2", "add r3"}) change(words);
-  torture::LastingClients clients{{cluster.resp("r2"), cluster.resp("r4")}};
-  change("add r4");
-  // During this wait, the node switches from the feed to its own replica.
-  EXPECT_EQ(throw_bytes(cluster.resp("r4"), "BLPOP none 0.6\r\nQUIT\r\n"), "*-1\r\n+OK\r\n");
-  change("remove r4");
-  cluster.kill_hard("r1");
-  EXPECT_EQ(clients.finish(GetParam()), Names{});
-  cluster.stop_all();
-}
-
 TEST_P(MembersTest, ARemovalLowersTheExpectedSizeAcrossARestart) {
   ShippedCluster cluster{"kv.toml", edits(), {"r4"}};
   cluster.start_all();
@@ -135,6 +114,28 @@ TEST(StandbyTest, AFourthTakesTheSeatOfOneThatIsLost) {
   cluster.start("r2");
   EXPECT_TRUE(cluster.is_ready("r2"));
   load.finish_and_judge();
+  cluster.stop_all();
+}
+
+// Goal: a subscriber and a blocked client stay connected and miss nothing, whichever replica
+// supplies the events of their node.
+TEST(StandbyTest, ItsClientsOutlastItsReplicaAndTheLossOfAMember) {
+  ShippedCluster cluster{"kv.toml",
+                         {{"between = .*", "between = \"* <-> *\""},
+                          {"members = .*", "members = \"replicas\"\nstandby = [\"r4\"]"}},
+                         {"r4"}};
+  cluster.start_all();
+  const auto change = [&](const std::string& words) {
+    const Finished changed = run_parley("objects members " + cluster.file() + " kv " + words);
+    EXPECT_EQ(changed.status, 0) << words << ": " << changed.output;
+  };
+  torture::LastingClients clients{{cluster.resp("r2"), cluster.resp("r4")}};
+  change("add r4");
+  // During this wait, the node switches from the feed to its own replica.
+  EXPECT_EQ(throw_bytes(cluster.resp("r4"), "BLPOP none 0.6\r\nQUIT\r\n"), "*-1\r\n+OK\r\n");
+  change("remove r4");
+  cluster.kill_hard("r1");
+  EXPECT_EQ(clients.finish("multi_paxos"), Names{});
   cluster.stop_all();
 }
 

@@ -288,15 +288,21 @@ TEST(RedisWorkloadTest, AGatewayThatLosesAWakeUpIsFound) {
 
 // Goal: the members change, so that clients are also at nodes that gain or lose their replica.
 TEST(RedisWorkloadTest, NodesWithoutAReplicaPassAndAFeedThatSkipsEventsIsFound) {
+  Plan plan = redis_plan();
+  plan.swarm = false;
+  plan.hurt_ticks = 4'000;
+  plan.faults = {{.fault = FaultClass::Loss, .per_million = 100'000},
+                 {.fault = FaultClass::CrashRestart, .every_ticks = 2'000},
+                 {.fault = FaultClass::ChangeMembers, .every_ticks = 1'000}};
   const CampaignReport mutant =
-      run_seeds("kv_redis_standby.toml", redis_plan(), 300, ServiceMutation::FeedSkipsEvents);
+      run_seeds("kv_redis_standby.toml", plan, 300, ServiceMutation::FeedSkipsEvents);
   const std::string found = first_violation(mutant);
   EXPECT_TRUE(found.starts_with("redis_message_order") || found.starts_with("redis_wake_up") ||
               found.starts_with("redis_invalidation"))
       << found;
   std::cout << found << '\n';
   const std::uint64_t seeds = std::max<std::uint64_t>(mutant.runs, campaign_seeds(30));
-  EXPECT_EQ(first_violation(run_seeds("kv_redis_standby.toml", redis_plan(), seeds)), "");
+  EXPECT_EQ(first_violation(run_seeds("kv_redis_standby.toml", plan, seeds)), "");
 }
 
 TEST(RedisWorkloadTest, APlanThatCannotRunIsRefused) {
