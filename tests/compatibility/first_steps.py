@@ -134,9 +134,9 @@ class FirstStepsTest(unittest.TestCase):
         self.assertEqual(ask(self.start(), f"SETRANGE a {8 << 20} x"), str((8 << 20) + 1))
         wait_until("the store has a quota", lambda: quota("kv") > 0)
         whole = quota("kv")
-        with open(self.file, "a") as file:
-            file.write('[[object]]\nname = "second"\ntype = "kv"\nmembers = "replicas"\n'
-                       'backend = "multi_paxos"\nstore = "journal"\n')
+        text = self.file.read_text().replace("\n[resp]\n", '\n[resp]\nserve = ["second"]\n')
+        self.file.write_text(text + '[[object]]\nname = "second"\ntype = "kv"\n'
+                             'members = "replicas"\nbackend = "multi_paxos"\nstore = "journal"\n')
         self.parley("apply")
         wait_until("it gets the rest", lambda: (quota("kv"), quota("second")) == (whole, whole - 8))
         self.parley("call", "second", "setrange", "b", str(3 << 20), "x")

@@ -16,6 +16,18 @@ std::string machine_of(const std::string& address) {
   return host.starts_with("127.") || host == "[::1]" ? "localhost" : host;
 }
 
+/// The limits of now, but with the idle address space of the first call. An apply maps plugins and
+/// runs further threads for a while, which would otherwise lower the quotas.
+MemoryLimits steady_memory_limits() {
+  MemoryLimits limits = read_memory_limits();
+  if (!limits.address_space) return limits;
+  static const std::uint64_t idle = limits.idle_address_space;
+  const std::uint64_t whole = *limits.address_space + limits.idle_address_space;
+  if (*limits.address_space > 0) limits.address_space = whole - std::min(whole, idle);
+  limits.idle_address_space = idle;
+  return limits;
+}
+
 }  // namespace
 
 std::uint64_t memory_capacity(const Tables& tables, const InstanceRoute& route,
@@ -27,7 +39,7 @@ std::uint64_t memory_capacity(const Tables& tables, const InstanceRoute& route,
   route.hosts.for_each([&](PrincipalId host) {
     if (machine_of(principals[host.value].address) == own) ++on_machine;
   });
-  return default_memory_quota(read_memory_limits(),
+  return default_memory_quota(steady_memory_limits(),
                               {.nodes_in_process = in_process,
                                .nodes_on_machine = std::max(on_machine, in_process),
                                .copies_state = !never_copies_state(tables, route)});

@@ -78,15 +78,16 @@ TEST_F(PipelineFailureTest, AClientThatCannotHaveNoticedIsDisconnected) {
 
 TEST_F(PipelineFailureTest, AFailedWatchAbortsOneExec) {
   const std::string transaction = "MULTI\r\nSET k 1\r\nEXEC\r\n";
+  test::Client small{object, {}, {.bulk_max = 1'000, .request_max = 8'000}};
   Words too_many{"WATCH"};
-  for (int i = 0; i < 1'100; ++i) too_many.push_back(std::to_string(i));
-  client.next = {CallResultKind::Unknown};
+  for (int i = 0; i < 100; ++i) too_many.push_back(std::to_string(i));
+  small.next = {CallResultKind::Unknown};
   for (const Words& watch : {Words{"WATCH", "k"}, too_many}) {
-    EXPECT_THAT(client.say(test::request(watch)), StartsWith("-"));
-    EXPECT_THAT(client.say(transaction), ::testing::HasSubstr("-EXECABORT"));
-    EXPECT_THAT(client.say(transaction), EndsWith("*1\r\n+OK\r\n"));
+    EXPECT_THAT(small.say(test::request(watch)), StartsWith("-"));
+    EXPECT_THAT(small.say(transaction), ::testing::HasSubstr("-EXECABORT"));
+    EXPECT_THAT(small.say(transaction), EndsWith("*1\r\n+OK\r\n"));
   }
-  EXPECT_THAT(client.say(test::request(too_many) + "UNWATCH\r\n" + transaction),
+  EXPECT_THAT(small.say(test::request(too_many) + "UNWATCH\r\n" + transaction),
               EndsWith("*1\r\n+OK\r\n"));
 }
 
