@@ -129,15 +129,12 @@ def clients_of_other_nodes_are_controlled(servers: Servers) -> None:
 
 def a_node_that_returns_obeys_the_pause(servers: Servers) -> None:
     leader, one, other = leader_and_followers(servers)
-
-    def held_write(port: int) -> Client:
-        client = Client(port, "SET paused 2")
-        wait_until("the write is held", lambda: "blocked_clients:1" in str(ask(port, "INFO")))
-        return client
-
-    with servers.killed(servers.ports.index(one)):
-        expect(ask(other, "CLIENT PAUSE 600000 WRITE"), "OK")
-    writer = held_write(one)
+    servers.kill(servers.ports.index(one))
+    expect(ask(other, "CLIENT PAUSE 600000 WRITE"), "OK")
+    servers.launch(servers.ports.index(one))
+    wait_until("the node listens", lambda: ask(one, "ECHO up") == "up")
+    writer = Client(one, "SET paused 2")
+    wait_until("the write is held", lambda: "blocked_clients:1" in str(ask(one, "INFO clients")))
     with servers.killed(servers.ports.index(other)):
         expect(ask(one, "GET paused"), "1")
         expect([ask(leader, "CLIENT UNPAUSE"), writer.read()], ["OK", "OK"])

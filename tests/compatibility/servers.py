@@ -85,12 +85,15 @@ class Servers:
     def is_ready(self, index: int) -> bool:
         return ask(self.ports[index], "DEL ready") == "0"
 
+    def launch(self, index: int) -> None:
+        with open(self.folder / f"{index}.log", "ab") as log:
+            self.processes[index] = subprocess.Popen(
+                self.command(index), stdin=subprocess.DEVNULL, stdout=log, stderr=log
+            )
+
     def start(self, *indexes: int) -> None:
         for index in indexes:
-            with open(self.folder / f"{index}.log", "ab") as log:
-                self.processes[index] = subprocess.Popen(
-                    self.command(index), stdin=subprocess.DEVNULL, stdout=log, stderr=log
-                )
+            self.launch(index)
         wait_until("the servers answer", lambda: self.exits() or all(map(self.is_ready, indexes)))
         if self.exits():
             raise RuntimeError(self.exits())

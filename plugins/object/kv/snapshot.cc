@@ -321,7 +321,9 @@ State exported_state(const State& state) {
   exported.swap_versions.clear();
   exported.events = {};
   exported.settings = state.settings.with_caches_of({});
-  if (state.mirrors_redis) exported.now_ms = 0;
+  // A pause logs the time, but a store that has never had a key must still look empty to an import.
+  const bool is_unused = state.version == 0 && state.cluster_version >= version_with_pauses;
+  if (state.mirrors_redis || is_unused) exported.now_ms = 0;
   return exported;
 }
 
@@ -377,6 +379,9 @@ ImportResult read_export(const NextPart& next, State& state, std::uint64_t size)
   if (!state.users.empty()) read.users = state.users;
   read.audience = state.audience;
   read.audience.shift(read.now_ms - state.now_ms);
+  // The next command moves an earlier time of the export to the present, which must not end a
+  // pause.
+  read.audience.extend_pause(state.audience.pause(state.now_ms), state.now_ms);
   read.waits = state.waits;
   read.waits.shift(read.now_ms - state.now_ms);
   // The popped keys are gone, but a call that was given up must still take nothing.

@@ -170,6 +170,21 @@ TEST(StoredPauseTest, APauseOnlyGrowsUntilItEndsAndSurvivesASnapshot) {
     EXPECT_TRUE(ClientPause::store_command({"CLIENT", "PAUSE", time}).empty()) << time;
 }
 
+TEST(StoredPauseTest, AStoreThatIsOnlyPausedLooksEmptyAndStaysPausedThroughAnImport) {
+  kv::KeyValues store;
+  Bytes initial;
+  store.snapshot(initial);
+  store.set_cluster_version(7);
+  store.apply(encode_words(90'000, {"PARLEY.PAUSE", "500", "WRITE"}));
+  Bytes exported;
+  store.export_snapshot(exported);
+  EXPECT_EQ(exported, initial);
+  ASSERT_TRUE(store.import_snapshot(exported));
+  const Bytes paused = store.apply(encode_words(90'100, {"PARLEY.PAUSED"}));
+  EXPECT_EQ(decode_command_reply(paused),
+            (CommandReply{CommandReply::Array{number_reply(400), number_reply(0)}}));
+}
+
 TEST(ValkeyNumberTest, ANumberHasTheDigitsAndTheExponentOfValkey) {
   for (const char* text : {"0.1", "-0", "100000000000000000", "1e+19", "12345678901234567000",
                            "0.000001", "1e-7", "-1.234e-4", "1.23451234567e+4", "5e-324", "-inf"})
