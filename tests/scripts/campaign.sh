@@ -60,8 +60,8 @@ campaign_simulate() {
 campaign_redis() {
   local seeds=${PARLEY_SIMULATE_SEEDS:-2000} plan=build/redis.toml name status=0
   compile build sim_redis_test
-  for name in kv_{redis_store,chain,primary_backup,vertical_paxos,caspaxos,program,raft} \
-    byzantine/{pbft,hotstuff}; do
+  for name in kv_{redis_store,redis_standby,chain,primary_backup,vertical_paxos,caspaxos,program} \
+    kv_raft byzantine/{pbft,hotstuff}; do
     say "$seeds seeds of Redis clients: $name"
     sed "s|^deployment = .*|deployment = \"../tests/sim/$name.toml\"|" \
       tests/sim/kv_redis.toml >"$plan"
