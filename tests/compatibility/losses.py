@@ -234,6 +234,20 @@ class LossTest(CounterTest):
         hosts.expect(1, "GET second", "2")
         self.assertIn('"members":["r0","r1"]', hosts.parley(0, "objects members", "kv", "--json"))
 
+    def test_a_recorded_store_of_format_20_has_its_cache_and_its_returned_jobs(self) -> None:
+        hosts = self.hosts
+        shutil.unpack_archive(ROOT / "tests/fixtures/format_20/cached.tar.xz", hosts.folder)
+        hosts.backend = "{ use = 'multi_paxos', snapshot_after = '4KiB' }"
+        hosts.write()
+        hosts.start(0, 1)
+        hosts.expect(0, "GET counter", "150")
+        for queue in ("early", "late"):
+            hosts.expect(1, f"LINDEX {queue} 0", "b")
+            hosts.expect(1, f"LLEN {queue}", "2")
+        hosts.expect(0, "PARLEY.DB 1 EXISTS evicted", "0")
+        hosts.expect(0, "PARLEY.DB 1 GET kept", "x")
+        self.assertIn("1,2", ask(hosts.ports[0], "CONFIG GET maxmemory-databases"))
+
     def test_an_object_in_memory_recovers_beside_a_durable_one(self) -> None:
         hosts = self.hosts
         hosts.tables, hosts.served = table("meter", "'meter'", store="memory"), ["meter"]
