@@ -51,8 +51,8 @@ constexpr ConditionRule rules_by_kind[] = {
     {ConditionKind::NoProgress, "no_progress", ConditionEffect::Unready,
      "If this lasts, check the members' disks, links and logs, and that a Byzantine backend has "
      "a running gateway."},
-    // The node lacks entries that were committed 2.5 s ago. The reason contains `far behind the
-    // leader`.
+    // The node lacks entries that were committed 2.5 s ago. If it has a Redis port and no replica,
+    // it lacks their events. The reason contains `far behind the leader`.
     {ConditionKind::FarBehind, "far_behind", ConditionEffect::Unready,
      "Unless the lag falls, repair the node's disk or link, or write less."},
     // The node is not a full member of its hierarchy. The reason contains `the component`.
