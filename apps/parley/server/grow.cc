@@ -224,7 +224,8 @@ class GrowCommand {
     if (!deployment.allow_founding || knows_cluster_here(deployment)) return;
     fmt::print(
         "\nThe file now has founding = \"never\", so nodes without data wait for the store.\n"
-        "If it has never run, start them once with `parley run --force-founding` instead.\n");
+        "If it has never run, start them once with `parley run --force-founding` instead.\n"
+        "First rename the data directory of any node that was started from an earlier bundle.\n");
   }
 
   void print_warnings(const Deployment& deployment) {
