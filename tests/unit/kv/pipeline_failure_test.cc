@@ -20,10 +20,11 @@ class PipelineFailureTest : public ::testing::Test {
 TEST_F(PipelineFailureTest, TheRestOfThePipelineIsRefusedAndTheNextOneRuns) {
   for (const CallResultKind kind : {CallResultKind::NotApplied, CallResultKind::Unknown}) {
     std::string pipeline;
-    for (int i = 0; i < 400; ++i) pipeline += "INCR n\r\n";
+    // This is more than one batch holds.
+    for (int i = 0; i < 6'000; ++i) pipeline += "INCR n\r\n";
     client.next = {kind};
     const std::string replies = client.say(pipeline + "PING\r\nMULTI\r\nINCR n\r\nEXEC\r\n");
-    EXPECT_EQ(std::ranges::count(replies, '-'), 401);
+    EXPECT_EQ(std::ranges::count(replies, '-'), 6'001);
     EXPECT_THAT(replies, EndsWith("+PONG\r\n+OK\r\n+QUEUED\r\n-CLUSTERDOWN an earlier command of "
                                   "this pipeline failed, not applied\r\n"));
     EXPECT_EQ(client.say("GET n\r\n"), "$-1\r\n");
