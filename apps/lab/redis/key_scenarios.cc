@@ -5,6 +5,7 @@
 #include <set>
 
 #include "apps/kv/command_words.h"
+#include "apps/kv/data_queue.h"
 #include "apps/lab/redis/scenarios.h"
 
 namespace parley::resp {
@@ -184,6 +185,10 @@ void run_pipeline(RedisWorkload& workload) {
     if (other == 0) commands.push_back({"PING"});
     if (other == 1) commands.push_back({"GET", key});
     if (other == 2) commands.push_back({"INCRBY", key, "not a number"});
+    // A batch is bounded by its bytes, and this reply fills it without making the log larger. A
+    // partitioned backend ends the batch here anyway.
+    if (i == 255 && workload.has(Capability::WholeState))
+      commands.push_back({"ECHO", std::string(DataQueue::queue_bytes_max, 'x')});
   }
   workload.send(commands, [&workload, key, writes](const Exchange& exchange) {
     workload.audit({"GET", key}, [&workload, key, writes, exchange](const FlatReply& value) {
