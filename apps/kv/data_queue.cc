@@ -35,6 +35,14 @@ void count_refusal(std::string_view error, SessionHost& host) {
   if (error.starts_with("OOM ")) host.count_out_of_memory();
 }
 
+/// The last word of the prefix takes the number of pops that it stands for.
+void write_pop_prefix(Writer& out, ByteView prefix, std::size_t pops_count) {
+  if (pops_count == 1) return out.raw(prefix);
+  Reader words{prefix};
+  for (std::size_t i = 1; i < JobReturns::prefix_words_count; ++i) out.text(words.text());
+  out.text(std::string{words.text()} + ':' + std::to_string(pops_count));
+}
+
 CommandReply counted(CommandReply reply, ErrorKind kind, SessionHost& host) {
   host.count_error(kind);
   return reply;
@@ -189,21 +197,28 @@ Bytes DataQueue::method_start(ByteView& rest) const {
   return encode_method_start(unstamped, words_count, asked_ > 1);
 }
 
-/// The whole method of the commands asked for, with the prefix before each pop.
+/// The whole method of the commands asked for. Successive pops share one prefix.
 Bytes DataQueue::method_with_prefixes(ByteView pop_prefix) const {
-  const auto count_of = [](const Entry& entry) {
-    return entry.words_count + (entry.pops ? JobReturns::prefix_words_count : 0);
+  const auto has_prefix = [this](std::size_t i) {
+    return entries_[i].pops && (i == 0 || !entries_[i - 1].pops);
+  };
+  const auto count_of = [&](std::size_t i) {
+    return entries_[i].words_count + (has_prefix(i) ? JobReturns::prefix_words_count : 0);
   };
   std::size_t words_count = asked_ == 1 ? 0 : asked_;
-  for (std::size_t i = 0; i < asked_; ++i) words_count += count_of(entries_[i]);
+  for (std::size_t i = 0; i < asked_; ++i) words_count += count_of(i);
   Bytes method = encode_method_start(unstamped, words_count, asked_ > 1);
-  method.reserve(method.size() + entries_[asked_ - 1].end + asked_ * JobReturns::prefix_size_max);
+  method.reserve(method.size() + entries_[asked_ - 1].end + JobReturns::prefix_size_max);
   Writer out{method};
   for (std::size_t i = 0; i < asked_; ++i) {
     Reader command{encoding_of(i)};
     command.text();  // Its number of words.
-    if (asked_ > 1) out.text(std::to_string(count_of(entries_[i])));
-    if (entries_[i].pops) out.raw(pop_prefix);
+    if (asked_ > 1) out.text(std::to_string(count_of(i)));
+    if (has_prefix(i)) {
+      std::size_t count = 1;
+      while (i + count < asked_ && entries_[i + count].pops) ++count;
+      write_pop_prefix(out, pop_prefix, count);
+    }
     out.raw(command.rest());
   }
   return method;
@@ -224,8 +239,9 @@ bool DataQueue::only_reads(ByteView start, ByteView rest) const {
 }
 
 Ask DataQueue::take(ByteView pop_prefix) {
-  asked_ = join_count(joined_bytes_max -
-                      (pop_prefix.empty() ? 0 : entries_.size() * JobReturns::prefix_size_max));
+  // At most every second command has a prefix, and two commands have about 16 bytes or more.
+  const std::size_t growth_max = pop_prefix.empty() ? 1 : 1 + JobReturns::prefix_size_max / 16;
+  asked_ = join_count(joined_bytes_max / growth_max);
   ByteView rest;
   const Bytes start = pop_prefix.empty() ? method_start(rest) : method_with_prefixes(pop_prefix);
   const std::size_t size = pop_prefix.empty() ? rest.size() : start.size();

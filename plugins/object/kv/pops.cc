@@ -2,6 +2,7 @@
 #include "plugins/object/kv/pops.h"
 
 #include <algorithm>
+#include <array>
 #include <bit>
 #include <cmath>
 #include <utility>
@@ -97,6 +98,27 @@ EntryPointer with_pop_key(const Entry& entry, Pops::Key key) {
                             entry.version(), entry.deadline_ms());
 }
 
+/// A pipeline of small pops from one key shares its records, which keeps the trees small. Null if
+/// the record cannot take the elements of that encoded pop.
+EntryPointer with_more_elements(const Entry& record, Pops::Key key, ByteView pop) {
+  constexpr std::size_t joined_size_max = 1024;
+  Reader in{pop};
+  in.u8();
+  in.varint();
+  const std::string_view head = text_of(pop.first(pop.size() - in.remaining()));
+  const Pops::Key own = pop_name_of(record).key;
+  if (record.value().size() + pop.size() > joined_size_max || own.database != key.database ||
+      own.name != key.name || !record.value().starts_with(head)) {
+    return {};
+  }
+  std::array<char, joined_size_max> value;
+  const char* const end =
+      std::ranges::copy(text_of(in.rest()), std::ranges::copy(record.value(), value.data()).out)
+          .out;
+  return EntryPointer::make(record.key(), std::string_view{value.data(), end}, record.version(),
+                            record.deadline_ms());
+}
+
 bool is_well_formed_pop_entry(const Entry& entry) {
   const PopName name = pop_name_of(entry);
   if (name.kind == pop_kind) return Pops::decode(entry).has_value();
@@ -115,7 +137,8 @@ void Pops::put(EntryPointer entry) {
   const PopName name = pop_name_of(*entry);
   const std::uint64_t order = hash_of(name.key.name);
   if (name.kind == pop_kind) {
-    if (const Entry* const replaced = tree_.find(order, entry->key())) erase(*replaced);
+    const Entry* const replaced = tree_.find(order, entry->key());
+    if (replaced != nullptr && replaced->version() != entry->version()) erase(*replaced);
     by_call_.put(entry->version(), entry);
   }
   tree_.put(order, std::move(entry));
@@ -145,8 +168,15 @@ void Pops::add(PopCallId call, const Pop& pop, std::int64_t now_ms) {
   for (const Element& element : pop.elements) size += element.text.size() + element_fields_size_max;
   // Such a pop would only displace all others.
   if (size + pop.key.name.size() + 2 * entry_charge > bytes_max) return;
-  put(EntryPointer::make(pop_name(pop.key, pop_kind, {pop.version}), text_of(encode_pop(pop, size)),
-                         call, now_ms + lease_ms));
+  const Bytes value = encode_pop(pop, size);
+  Tree::Cursor last = by_call_.lower_bound(call + 1);
+  if (last.previous() && last.order() == call) {
+    if (const EntryPointer joined = with_more_elements(*last, pop.key, value);
+        joined.get() != nullptr)
+      return put(joined);
+  }
+  put(EntryPointer::make(pop_name(pop.key, pop_kind, {pop.version}), text_of(value), call,
+                         now_ms + lease_ms));
 }
 
 void Pops::confirm(PopCallId first, PopCallId end) {

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "core/base/digest.h"
+#include "plugins/object/kv/element_commands.h"
 #include "plugins/object/kv/list/list.h"
 #include "plugins/object/kv/set/set.h"
 #include "plugins/object/kv/sorted_set/sorted_set.h"
@@ -113,24 +114,63 @@ std::size_t undo_pop(Call& call, const Entry& record) {
   return count;
 }
 
+/// Reads the prefix of the words.
+Refusal parse_take(const State& state, const Moment& moment, Words words, Taking& taking,
+                   std::size_t& count) {
+  // The port puts the prefix outside of PARLEY.AS, so a user cannot confirm the pops of others.
+  if (moment.taking || !moment.user.empty()) return misplaced_take();
+  const std::size_t colon = words[3].find(':');
+  const std::optional<PopCallId> id = pop_call_id(words[1], words[2]);
+  const std::optional<PopCallId> confirmed_below = pop_call_id(words[1], words[3].substr(0, colon));
+  const std::optional<std::size_t> given =
+      colon == std::string_view::npos ? 1 : parse_count(words[3].substr(colon + 1), 1);
+  if (!id || !confirmed_below || !given) return not_an_integer();
+  if (!may_follow_take(state.cluster_version, words.subspan(take_words_count))) {
+    return CommandReply{
+        CommandReply::Failure{"NOTAPOP expected a pop or a transaction after PARLEY.TAKE"}};
+  }
+  taking = {*id, pop_call_id(words[1], "0").value(), *confirmed_below};
+  count = *given;
+  return std::nullopt;
+}
+
+template <class Run>
+CommandReply run_remembered(const State& state, Moment& moment, const Taking& taking,
+                            const Run& run) {
+  if (state.pops.returned_count(taking.call))
+    return error("this pop came after its node had given it up, so nothing was taken");
+  moment.taking = taking;
+  CommandReply reply = run();
+  moment.taking.reset();
+  return reply;
+}
+
 }  // namespace
 
 CommandReply run_taking(State& state, Moment& moment, Words words, Within within,
                         std::size_t database) {
-  // The port puts the prefix outside of PARLEY.AS, so a user cannot confirm the pops of others.
-  if (moment.taking || !moment.user.empty()) return misplaced_take();
-  const std::optional<PopCallId> id = pop_call_id(words[1], words[2]);
-  const std::optional<PopCallId> confirmed_below = pop_call_id(words[1], words[3]);
-  if (!id || !confirmed_below) return not_an_integer();
-  const Words command = words.subspan(take_words_count);
-  if (!may_follow_take(state.cluster_version, command))
-    return {CommandReply::Failure{"NOTAPOP expected a pop or a transaction after PARLEY.TAKE"}};
-  if (state.pops.returned_count(*id))
-    return error("this pop came after its node had given it up, so nothing was taken");
-  moment.taking = Taking{*id, pop_call_id(words[1], "0").value(), *confirmed_below};
-  CommandReply reply = run_command(state, moment, command, within, database);
-  moment.taking.reset();
-  return reply;
+  Taking taking;
+  std::size_t count = 0;
+  if (Refusal refusal = parse_take(state, moment, words, taking, count)) return *refusal;
+  return run_remembered(state, moment, taking, [&] {
+    return run_command(state, moment, words.subspan(take_words_count), within, database);
+  });
+}
+
+CommandReply BatchedTakes::run(Call& batch, Words words) {
+  const auto run_words = [&] {
+    return run_command(batch.state, batch.moment, words, Within::Batch, batch.keys.database());
+  };
+  if (left_ == 0) {
+    if (words.size() <= take_words_count ||
+        !address_of(batch.state.cluster_version, words).has_take)
+      return run_words();
+    if (Refusal refusal = parse_take(batch.state, batch.moment, words, taking_, left_))
+      return *refusal;
+    words = words.subspan(take_words_count);
+  }
+  --left_;
+  return run_remembered(batch.state, batch.moment, taking_, run_words);
 }
 
 CommandReply run_parley_take(Call& /*call*/) {

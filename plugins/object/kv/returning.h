@@ -17,13 +17,24 @@ namespace parley::kv {
 /// The words of PARLEY.TAKE before its command.
 inline constexpr std::size_t take_words_count = 4;
 
-/// PARLEY.TAKE node call confirmed_below word+
+/// PARLEY.TAKE node call confirmed_below[:count] word+
 CommandReply run_taking(State& state, Moment& moment, Words words, Within within,
                         std::size_t database);
 /// run_command passes a leading prefix to run_taking, so this one is misplaced.
 CommandReply run_parley_take(Call& call);
 /// PARLEY.RETURN node call+
 CommandReply run_parley_return(Call& call);
+
+/// Runs the commands of one batch. There, the `count` of PARLEY.TAKE says for how many commands in
+/// a row the prefix stands, so that a pipeline of pops logs it only once.
+class BatchedTakes {
+ public:
+  CommandReply run(Call& batch, Words words);
+
+ private:
+  Taking taking_;
+  std::size_t left_ = 0;
+};
 
 /// A command with the flag `returns_job` calls this just before it removes the elements in `taken`,
 /// which are strings, each followed by its score if it has one.

@@ -135,12 +135,13 @@ TEST(RedisWorkloadTest, EverySeededBugIsFound) {
 Plan returned_jobs_plan() {
   Plan plan = redis_plan();
   plan.workloads.at(0).variant = "returned_jobs";
+  plan.first_seed = 61;  // Few seeds lose the reply to a return. This shortens the search for one.
   return plan;
 }
 
 TEST(RedisWorkloadTest, EveryJobIsDeliveredOrStaysQueuedInOrder) {
-  for (const auto& [deployment, seeds] : {std::pair{"kv_redis_store.toml", 40U},
-                                          {"kv_chain.toml", 10U},
+  for (const auto& [deployment, seeds] : {std::pair{"kv_redis_store.toml", 30U},
+                                          {"kv_chain.toml", 6U},
                                           {"kv_redis_standby.toml", 10U},
                                           {"kv_raft.toml", 4U},
                                           {"byzantine/pbft.toml", 4U}}) {

@@ -92,6 +92,19 @@ TEST_F(ReturnsTest, TheOrderOfAListSurvivesEveryOrderOfReturns) {
   }
 }
 
+TEST_F(ReturnsTest, OnePrefixStandsForSuccessivePopsOfABatch) {
+  const std::string batch =
+      "PARLEY.BATCH 6 PARLEY.TAKE n 1 0:5 LPOP q 2 LPOP q 2 LPOP x 2 RPOP q 2 LPOP q 2 LPOP q";
+  run("RPUSH q a b c d e f g");
+  run("RPUSH x y");
+  ASSERT_EQ(run(batch), "[a b y g c d]");
+  EXPECT_EQ(give_back(1), ":5");
+  EXPECT_EQ(ask("LRANGE q 0 -1"), "[a b c e f g]");
+  // Only the last pop is not part of the call that was returned.
+  EXPECT_THAT(run(batch), ::testing::EndsWith("nothing was taken a]"));
+  EXPECT_EQ(ask("LRANGE x 0 -1"), "[y]");
+}
+
 TEST_F(ReturnsTest, AnElementSharesTheFateOfItsKey) {
   struct Case {
     const char* fill;
@@ -175,12 +188,11 @@ TEST_F(ReturnsTest, AConfirmationOrTheLeaseEndsOnlyItsOwnRecords) {
 
 TEST_F(ReturnsTest, BeyondTheLimitTheOldestRecordsAreDropped) {
   const std::string large(Pops::bytes_max / 5 * 2, 'x');
-  for (int number = 1; number <= 3; ++number, ++now_ms) {
-    call({"RPUSH", "q", large});
-    call({"PARLEY.TAKE", "n", std::to_string(number), "0", "LPOP", "q"});
-  }
-  EXPECT_EQ(ask("PARLEY.RETURN n 1"), ":0");
-  EXPECT_EQ(ask("PARLEY.RETURN n 2 3"), ":2");
+  Pops pops;
+  for (PopCallId id = 1; id <= 3; ++id)
+    pops.add(id, {.version = id, .elements = {{large}}}, static_cast<std::int64_t>(id));
+  EXPECT_LE(pops.bytes(), Pops::bytes_max);
+  for (PopCallId id = 1; id <= 3; ++id) EXPECT_EQ(pops.records_of(id).size(), id == 1 ? 0U : 1U);
 }
 
 TEST_F(ReturnsTest, AReturnIgnoresTheQuotaAndSignalsItsKey) {
