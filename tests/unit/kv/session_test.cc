@@ -144,7 +144,7 @@ TEST_F(SessionTest, ConnectionCommandsAreThePortsOwn) {
   EXPECT_NE(client.say("CLIENT INFO\r\n").find("name=me"), std::string::npos);
   EXPECT_EQ(client.say("CLIENT FROB\r\n").substr(0, 4), "-ERR");
   EXPECT_EQ(client.say("CONFIG GET save\r\n"), "*2\r\n$4\r\nsave\r\n$0\r\n\r\n");
-  EXPECT_EQ(client.say("CONFIG GET max*\r\n").substr(0, 4), "*6\r\n");
+  EXPECT_EQ(client.say("CONFIG GET max*\r\n").substr(0, 4), "*8\r\n");
   EXPECT_EQ(client.say("CONFIG SET save x\r\n").substr(0, 4), "-ERR");
   EXPECT_NE(client.say("info\r\n").find("redis_version:"), std::string::npos);
   EXPECT_EQ(client.say("INFO clients\r\n").find("redis_version:"), std::string::npos);
