@@ -107,7 +107,6 @@ void TrustingFollower::on_batch(PrincipalId replica, const Batch& batch, Effects
     Report& report = reports_[replica];
     report = {.position = reached, .lacks_events = report.lacks_events};
     if (!has_begun_) restart(reached, std::make_shared<char>());
-    if (skips_events_ && wants_events_ && reached > position_) move_to(reached);
     if (feeder_) return;
     feeder_ = replica;
     return poll(true, effects);
@@ -152,7 +151,7 @@ bool TrustingFollower::append_entry(std::uint64_t position, ByteView entry) {
     if (!is_repeated_message(event, known)) write_event(out, event);
     latest_message_ = latest_message(event, latest_message_);
   });
-  journal_.append(position, news);
+  if (!skips_events_ || position % 2 == 0) journal_.append(position, news);
   return true;
 }
 

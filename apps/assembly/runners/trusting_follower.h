@@ -48,7 +48,7 @@ class TrustingFollower {
 
   bool has_begun_ = false;
   bool wants_events_ = false;
-  bool skips_events_ = false;  ///< The seeded bug: it takes a replica's position for its own.
+  bool skips_events_ = false;  ///< The seeded bug: it drops the events of every second entry.
   std::shared_ptr<const void> history_{};
   Journal journal_{};
   std::uint64_t position_ = 0;

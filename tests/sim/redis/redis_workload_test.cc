@@ -296,7 +296,7 @@ TEST(RedisWorkloadTest, NodesWithoutAReplicaPassAndAFeedThatSkipsEventsIsFound) 
                  {.fault = FaultClass::CrashRestart, .every_ticks = 2'000},
                  {.fault = FaultClass::ChangeMembers, .every_ticks = 1'000}};
   const CampaignReport mutant =
-      run_seeds("kv_redis_standby.toml", plan, 300, ServiceMutation::FeedSkipsEvents);
+      run_seeds("kv_redis_standby.toml", plan, 40, ServiceMutation::FeedSkipsEvents);
   const std::string found = first_violation(mutant);
   EXPECT_TRUE(found.starts_with("redis_message_order") || found.starts_with("redis_wake_up") ||
               found.starts_with("redis_invalidation"))
