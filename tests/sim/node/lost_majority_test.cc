@@ -334,6 +334,20 @@ TEST(LostMajorityTest, AStoreFoundedByAMajorityStopsWhileAnAbsentFounderHasAnoth
   EXPECT_TRUE(report(r1).absent_founders.empty());
 }
 
+TEST(LostMajorityTest, AnEmptyNodeThatWasAddedLaterBootsOnlyWithItsPeers) {
+  const SimulatedDeployment lab = lab_of("apply/multi_paxos");
+  Cluster cluster{*lab.simulator, 1};
+  cluster.nodes.machine(r3).earlier_nodes = {"r1", "r2"};
+  cluster.start({r3});
+  cluster.act([] {}, 10s);
+  const auto waits = static_cast<std::size_t>(CoverageMark::JoinWaitsForPeers);
+  EXPECT_GT(cluster.nodes.hosts().marks().at(waits), 0U);
+  EXPECT_FALSE(cluster.runs(r3));
+  cluster.start({r1, r2});
+  EXPECT_TRUE(cluster.await([&] { return cluster.runs(r3); }));
+  EXPECT_TRUE(cluster.serves());
+}
+
 TEST(LostMajorityTest, OnlyTheLiveDirectoryOfThisDeploymentForbidsAFounding) {
   const SimulatedDeployment lab = changing_cluster({"apply/multi_paxos"});
   const Tables& tables = lab.simulator->tables();
