@@ -246,7 +246,7 @@ class LossTest(CounterTest):
             hosts.expect(1, f"LLEN {queue}", "2")
         hosts.expect(0, "PARLEY.DB 1 EXISTS evicted", "0")
         hosts.expect(0, "PARLEY.DB 1 GET kept", "x")
-        self.assertIn("1,2", ask(hosts.ports[0], "CONFIG GET maxmemory-databases"))
+        self.assertIn("1,2", str(ask(hosts.ports[0], "CONFIG GET maxmemory-databases")))
 
     def test_an_object_in_memory_recovers_beside_a_durable_one(self) -> None:
         hosts = self.hosts

@@ -23,7 +23,8 @@ std::vector<Tree> Tree::trees_of(const Entry& entry) {
 }
 
 std::uint64_t Tree::dismantle(Tree tree, std::vector<Tree>& parts) {
-  Node* const node = tree.root_.node;
+  const Tree dropped = std::move(tree);  // Its end frees the root.
+  Node* const node = dropped.root_.node;
   if (node == nullptr || node->owners > 1) return 0;
   if (node->height > 0) {
     for (const Child& child : std::span{node->items<Child>(), node->count}) {

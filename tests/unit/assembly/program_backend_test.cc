@@ -149,7 +149,11 @@ TEST_P(RunnerTest, ADeposedLeaderIsNotConfirmedByAMemberThatHasAppliedNothingNew
   replicas_.raise_cluster_version();
   const auto is_heard = [&](PrincipalId voter) {
     replicas_.isolate(voter == r1 ? r2 : r1);
-    return replicas_.call(r0, "get") == "2";
+    const RequestId read = replicas_.push(r0, "get");
+    replicas_.deliver();
+    replicas_.network.fire_all_timers(r0);  // The leader may have asked the other member first.
+    replicas_.deliver();
+    return is_ok(replicas_.outcome(read));
   };
   ASSERT_TRUE(is_heard(r2));
   replicas_.loses = {};
