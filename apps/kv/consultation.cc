@@ -29,11 +29,21 @@ bool counts_keys_in_log(const PortFacts& facts, SessionHost& host, const Words& 
   return view.is_ready() && (view.leader != view.self || host.replica() == nullptr);
 }
 
+/// A node without a replica does not know which databases are caches.
+bool reads_policy_in_log(const PortFacts& facts, SessionHost& host, const Words& words) {
+  const CommandInfo* const command = facts.commands.find("parley.evict");
+  return command != nullptr && host.replica() == nullptr && facts.has_shared_state() &&
+         command->since <= host.cluster_version() && asks_for_section(words, "Memory") &&
+         host.cluster_view().is_ready();
+}
+
 }  // namespace
 
 Words Consultation::store_query(const PortFacts& facts, SessionHost& host) const {
   using Id = OwnCommandId;
   const Id id = command->id;
+  if (id == Id::Info && reads_policy_in_log(facts, host, words))
+    return {"PARLEY.BATCH", "1", "PARLEY.KEYSPACE", "1", "PARLEY.SETTINGS"};
   if (id == Id::Info)
     return counts_keys_in_log(facts, host, words) ? Words{"PARLEY.KEYSPACE"} : Words{};
   if (id == Id::Ping || !facts.has_shared_state()) return {};

@@ -121,10 +121,25 @@ Lines cache_lines(SessionHost& host, const CacheStatus& caches) {
                    now.misses + now.logged_misses - before.misses - before.logged_misses));
 }
 
+/// The policy of a database according to the reply to PARLEY.SETTINGS.
+std::string policy_in(const CommandReply::Map& settings, std::uint32_t database) {
+  const auto value_of = [&](std::string_view name) {
+    const auto found = std::ranges::find_if(
+        settings, [&](const auto& each) { return text_in(each.first) == name; });
+    return std::string{found == settings.end() ? "" : text_in(found->second)};
+  };
+  const std::string caches = ',' + value_of("maxmemory-databases") + ',';
+  const bool is_cache = caches.find(',' + std::to_string(database) + ',') != std::string::npos;
+  return is_cache ? value_of("maxmemory-policy") : "noeviction";
+}
+
 /// Sidekiq and BullMQ warn unless the policy of their connection is noeviction.
-Lines policy_lines(const CacheStatus& caches, std::uint32_t database) {
+Lines policy_lines(const CacheStatus& caches, const CommandReply::Map* settings,
+                   std::uint32_t database) {
+  std::string policy = caches.is_cache(database) ? caches.policy : "noeviction";
+  if (settings != nullptr) policy = policy_in(*settings, database);
   return Lines{}
-      .add("maxmemory_policy", caches.is_cache(database) ? caches.policy.c_str() : "noeviction")
+      .add("maxmemory_policy", policy.c_str())
       .add_if(caches.databases != 0, Lines{}.add("used_memory_evictable", caches.evictable_bytes));
 }
 
@@ -232,8 +247,13 @@ Lines server_lines(const PortFacts& facts, const PortStatus& now) {
       .add("uptime_in_days", now.uptime_seconds / day);
 }
 
-Sections sections_of(const PortFacts& facts, SessionHost& host, const CommandReply& keyspace,
+/// `stored` is the keyspace, or a batch of the keyspace and the settings.
+Sections sections_of(const PortFacts& facts, SessionHost& host, const CommandReply& stored,
                      const CommandReply& peers, std::uint32_t database) {
+  const std::span<const CommandReply> batch = items_in(stored);
+  const auto* const settings =
+      batch.size() == 2 ? std::get_if<CommandReply::Map>(&batch[1].value) : nullptr;
+  const CommandReply& keyspace = settings == nullptr ? stored : batch[0];
   const PortStatus now = host.status();
   const auto caches = cache_status_of(host.replica(), &facts.commands).value_or(CacheStatus{});
   const std::uint64_t used = now.object.memory_used.value_or(now.memory_bytes);
@@ -246,7 +266,7 @@ Sections sections_of(const PortFacts& facts, SessionHost& host, const CommandRep
                      .add("used_memory_rss", now.memory_bytes)
                      .add("maxmemory", now.object.memory_quota)
                      .add("maxmemory_human", human_bytes(now.object.memory_quota))
-                     .add_if(true, policy_lines(caches, database))
+                     .add_if(true, policy_lines(caches, settings, database))
                      .add("lazyfree_pending_objects", "0")},
       {"Persistence", Lines{}
                           .add("loading", "0")

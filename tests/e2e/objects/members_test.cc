@@ -130,6 +130,13 @@ TEST(StandbyTest, ItsClientsOutlastItsReplicaAndTheLossOfAMember) {
     EXPECT_EQ(changed.status, 0) << words << ": " << changed.output;
   };
   torture::LastingClients clients{{cluster.resp("r2"), cluster.resp("r4")}};
+  throw_bytes(cluster.resp("r4"),
+              "CONFIG SET maxmemory-databases 1 maxmemory-policy allkeys-lru\r\nQUIT\r\n");
+  for (const auto& [database, policy] : {std::pair{"1", "allkeys-lru"}, {"0", "noeviction"}}) {
+    const std::string info =
+        throw_bytes(cluster.resp("r4"), std::string{"SELECT "} + database + "\r\nINFO\r\nQUIT\r\n");
+    EXPECT_NE(info.find(std::string{"maxmemory_policy:"} + policy), std::string::npos) << info;
+  }
   change("add r4");
   // During this wait, the node switches from the feed to its own replica.
   EXPECT_EQ(throw_bytes(cluster.resp("r4"), "BLPOP none 0.6\r\nQUIT\r\n"), "*-1\r\n+OK\r\n");
