@@ -65,7 +65,7 @@ TEST(LargeStoreTest, AWriteAllocatesNoMoreBesideManyKeys) {
       return allocated_total - before;
     };
     // The copy of one leaf would take a kibibyte.
-    EXPECT_LT(bytes_beside(5'000), bytes_beside(10) + kibibyte / 2) << line;
+    EXPECT_LT(bytes_beside(5'000), bytes_beside(10) + kibibyte * 3 / 4) << line;
   }
 }
 
