@@ -59,13 +59,17 @@ TEST(LargeStoreTest, AWriteAllocatesNoMoreBesideManyKeys) {
       node.say("xgroup create s g $ mkstream");
       node.say("xgroup create t g $ mkstream");
       node.say("parley.wait a:1 60000 0 0 brpop q 0");
-      node.say(line);
-      const std::size_t before = allocated_total;
-      EXPECT_FALSE(node.say(line).starts_with("(error)")) << line;
-      return allocated_total - before;
+      // A buffer that doubles costs only one of the runs, but a copied path costs all of them.
+      std::size_t least = SIZE_MAX;
+      for (int run = 0; run < 6; ++run) {
+        const std::size_t before = allocated_total;
+        EXPECT_FALSE(node.say(line).starts_with("(error)")) << line;
+        least = std::min(least, allocated_total - before);
+      }
+      return least;
     };
     // The copy of one leaf would take a kibibyte.
-    EXPECT_LT(bytes_beside(5'000), bytes_beside(10) + kibibyte * 3 / 4) << line;
+    EXPECT_LT(bytes_beside(5'000), bytes_beside(10) + kibibyte / 2) << line;
   }
 }
 
