@@ -8,6 +8,7 @@
 #include "apps/control/revision/hierarchy_capacity.h"
 #include "apps/control/revision/renewal.h"
 #include "apps/control/revision/running_change.h"
+#include "apps/control/start/node_start.h"
 #include "apps/service/resp_settings.h"
 #include "core/kernel/dapp_factory.h"
 
@@ -29,10 +30,6 @@ struct Inputs {
   const Survey& survey;
   const DocumentReader& read;
 };
-
-bool may_found(const Deployment& file) {
-  return file.allow_founding && file.founding != Deployment::FoundingRule::Never;
-}
 
 bool can_record_safeguards(const Revision& next, const Survey& survey) {
   return next.histories || std::ranges::all_of(next.readers().members(), [&](PrincipalId node) {
@@ -544,8 +541,9 @@ Result<ChangePlan> plan_steps(const Revision& current, Document document, const 
   const Result<Contents> running = compose(current, inputs.read);
   if (!running) return running.error();
   // The nodes would restart with this file, and could then never found the store.
-  if (current.is_first() && inputs.survey.awaits_founding && may_found(running->deployment) &&
-      !may_found(wanted.deployment)) {
+  if (current.is_first() && inputs.survey.awaits_founding &&
+      founding_forbidden_because(running->deployment).empty() &&
+      !founding_forbidden_because(wanted.deployment).empty()) {
     return Error{ErrorCode::Unavailable,
                  "the file is for a cluster that exists, but the nodes have not founded theirs "
                  "yet; see `parley status` for what they wait for, and then repeat the command"};
