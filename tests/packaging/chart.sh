@@ -49,6 +49,8 @@ check_optional_values() {
     grep -q -F "$text" optional.yaml || fail "expected $text"
     if grep -q -F "$text" default.yaml; then fail "the defaults must not render $text"; fi
   done
+  prints parley-wait helm template parley "$chart" --set apply=null
+  refuses '' grep parley-wait <(helm template parley "$chart" --set apply.wait=false)
   refuses zoneSpread helm template parley "$chart" --set zoneSpread=always
   refuses pluginVolume helm template parley "$chart" --set pluginVolume.claimName=plugins
 }

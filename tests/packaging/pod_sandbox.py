@@ -51,6 +51,7 @@ def project(folder: Path, source: Json, mode: int, group: int) -> None:
 class Sandbox:
     def __init__(self, pod: Json, work: Path, address: str, images: dict[str, Path]) -> None:
         self.name: str = pod["metadata"]["name"]
+        self.link = self.name[-15:].lstrip("-")  # Linux allows no longer names.
         self.spec: Json = pod["spec"]
         self.address = address
         self.work = work
@@ -63,8 +64,8 @@ class Sandbox:
         self.restart_at: dict[str, float] = {}
         self.kill_at: float | None = None
         ip(f"netns add {self.name}")
-        ip(f"link add {self.name} type veth peer name eth0 netns {self.name}")
-        ip(f"link set {self.name} master pods up")
+        ip(f"link add {self.link} type veth peer name eth0 netns {self.name}")
+        ip(f"link set {self.link} master pods up")
         ip(f"-n {self.name} address add {address}/24 dev eth0")
         ip(f"-n {self.name} link set eth0 up")
         ip(f"-n {self.name} link set lo up")
@@ -80,7 +81,7 @@ class Sandbox:
         return Path(folder)
 
     def update_volumes(self, sources: dict[tuple[str, str], Json]) -> bool:
-        """Returns false if a ConfigMap or Secret is missing."""
+        """Returns false if a ConfigMap or Secret is missing, or one of the listed keys."""
         for volume in self.spec["volumes"]:
             for kind, key in ("configMap", "name"), ("secret", "secretName"):
                 if kind not in volume:
@@ -89,6 +90,8 @@ class Sandbox:
                 if source is None:
                     return False
                 if items := volume[kind].get("items"):
+                    if any(each["key"] not in source["data"] for each in items):
+                        return False
                     files = {each["path"]: source["data"][each["key"]] for each in items}
                     source = {**source, "data": files}
                 mode = volume[kind]["defaultMode"]
@@ -170,6 +173,9 @@ class Sandbox:
         process = self.processes.get(container["name"])
         if process is None or process.poll() is not None:
             return False
+        if command := container.get("readinessProbe", {}).get("exec", {}).get("command"):
+            inside = ["nsenter", "-t", str(process.pid), "--mount", "--root", *command]
+            return subprocess.run(inside, stderr=subprocess.DEVNULL).returncode == 0
         probe = container.get("readinessProbe", {}).get("httpGet")
         if probe is None:
             return True
@@ -196,6 +202,6 @@ class Sandbox:
         return not running
 
     def remove(self) -> None:
-        ip(f"link delete {self.name}")
+        ip(f"link delete {self.link}")
         ip(f"netns delete {self.name}")
         shutil.rmtree(self.folder, ignore_errors=True)

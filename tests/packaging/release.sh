@@ -16,7 +16,8 @@ start_controllers() {
   touch hosts unschedulable
   mount --bind hosts /etc/hosts
   kube-controller-manager --kubeconfig "$KUBECONFIG" --secure-port 0 --leader-elect=false \
-    --controllers statefulset,garbagecollector,pvc-protection >logs/kube-controller-manager 2>&1 &
+    --controllers statefulset,deployment,replicaset,garbagecollector,pvc-protection \
+    >logs/kube-controller-manager 2>&1 &
   python3 -B "${source_dir:?}/tests/packaging/kubelet.py" "${work:?}" "${version/ /:}=${build:?}" \
     "parley:previous=${PARLEY_PREVIOUS_BUILD:-$build}" >logs/kubelet 2>&1 &
   parley init cluster --hosts "$(seq 0 6 | sed 's/.*/parley-&=parley-&/' | paste -s -d ,)"
@@ -112,15 +113,15 @@ scale() {
 change_object_and_setting() {
   local before
   before=$(revision)
-  upgrade --set 'objects.jobs.type=queue,resp.clients_max=77'
+  upgrade --wait --set 'objects.jobs.type=queue,resp.clients_max=77'
+  prints 77 redis parley-4 CONFIG GET maxclients
   settles 5
   prints jobs status
-  prints 77 redis parley-4 CONFIG GET maxclients
   (($(revision) == before + 1)) || fail "expected revision $((before + 1)), found $(revision)"
 }
 
 roll_back() {
-  helm rollback parley
+  helm rollback parley --wait
   fails_test apply.delete
   prints 10000 redis parley-4 CONFIG GET maxclients
   grep 'keeps jobs' logs/parley-0
@@ -182,7 +183,7 @@ refuse_bad_value() {
   fails_test refused
   prints nonesuch grep refused logs/parley-0
   prints 'state="refused"' get parley-0 /metrics
-  refuses 'refused the followed file' status
+  prints 'refused the followed file' status
   no_pod_has_restarted
   kubectl delete pod parley-1
   eventually is_ready_again parley-1
@@ -191,6 +192,21 @@ refuse_bad_value() {
   settles 5
   (($(revision) == before)) || fail "expected revision $before, found $(revision)"
   incarnations >incarnations.txt
+}
+
+# The same options without --wait succeed in refuse_bad_value.
+wait_for_refusal() {
+  local before bad=(--set 'objects.kv.backend.use=nonesuch,resp.clients_max=55')
+  before=$(revision)
+  refuses parley-wait upgrade "${bad[@]}" --wait --timeout 10s
+  eventually grep -r -q 'refused the file' logs --include 'parley-wait-*'
+  refuses parley-wait upgrade "${bad[@]}" --wait --timeout 5s
+  helm rollback parley "$(helm history parley -o json | jq '.[-3].revision')" --wait
+  refuses 'has been rolled back' upgrade "${bad[@]}" --atomic --timeout 40s
+  settles 5
+  prints 10000 redis parley-1 CONFIG GET maxclients
+  (($(revision) == before)) || fail "expected revision $before, found $(revision)"
+  no_pod_has_restarted
 }
 
 change_while_down() {
@@ -273,6 +289,7 @@ step "a rollback finishes, and deletes data only if apply.delete names it" roll_
 step "a new password reaches running pods" change_password
 step "so do new certificates and keys" replace_keys
 step "a bad value stops no pod and changes nothing, also across a restart" refuse_bad_value
+step "--wait fails for a bad value, and --atomic rolls it back" wait_for_refusal
 step "a pod that is down does not block a change" change_while_down
 step "it shrinks from 5 to 3 pods under a writer" under_writer scale 3
 step "a rollback supersedes a change that is stuck" supersede_stuck_change

@@ -2,7 +2,7 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # Run by `helm test`. Succeeds once every pod runs the release's deployment file and the cluster is
-# healthy. Helm cannot know that by itself, because the pods apply the file after Helm has returned.
+# healthy. Unlike wait.sh, it also fails if a part of the file is not in effect.
 set -eu
 digest=$(sha256sum </etc/parley/parley.toml | cut -c 1-64)
 # Helm waits five minutes by default.

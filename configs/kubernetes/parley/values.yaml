@@ -47,6 +47,8 @@ apply:
   delete: []
   # The pods that they should not wait for. They skip members that are down in any case.
   without: []
+  # A small pod that makes Helm's --wait and --atomic fail for a change that the cluster refuses.
+  wait: true
   # It has no effect.
   pod: 0
 

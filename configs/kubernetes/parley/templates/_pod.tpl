@@ -1,6 +1,6 @@
 {{/* SPDX-License-Identifier: Apache-2.0 */}}
 
-{{/* What the pods of the nodes and of `helm test` have in common. */}}
+{{/* What all pods of the chart have in common. */}}
 {{- define "parley.pod" -}}
 automountServiceAccountToken: false
 enableServiceLinks: false

@@ -31,9 +31,11 @@ data:
   deployment.toml: | {{- $file | nindent 4 }}
   {{- /* Pods of earlier charts know no `founding`, and follow this entry until they go. */}}
   parley.toml: | {{- regexReplaceAll "(?m)^founding = .*\n" $file "" | nindent 4 }}
+  checksum: {{ sha256sum $file | quote }}
   pods: |
     {{- range until (int .Values.replicas) }}
     {{ $.Release.Name }}-{{ . }}.{{ include "parley.domain" $ }}
     {{- end }}
   keys.sh: | {{- .Files.Get "keys.sh" | trim | nindent 4 }}
   test.sh: | {{- .Files.Get "test.sh" | trim | nindent 4 }}
+  wait.sh: | {{- .Files.Get "wait.sh" | trim | nindent 4 }}
