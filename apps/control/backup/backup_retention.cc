@@ -9,6 +9,8 @@ namespace {
 constexpr std::uint64_t backup_prune_interval_ms = 600'000;
 constexpr std::uint64_t retention_check_bytes = std::uint64_t{8} << 20;
 constexpr std::size_t retention_remote_deletions_max = 64;
+/// After a longer pause, a series of release 0.3.0 is more likely that of a retired cluster.
+constexpr std::uint64_t upgrade_pause_max_ms = 86'400'000;
 
 /// A series may have tens of thousands of files, so retention reads only a few of their heads.
 struct RetainedSeries {
@@ -105,7 +107,7 @@ std::vector<RetainedSeries> own_series(const BackupRetention::Rule& rule, std::u
   std::vector<RetainedSeries> all;
   for (const FilePath& path : rule.active.parent_path().readable_entries()) {
     const Result<SeriesFolder> folder = SeriesFolder::list(path);
-    if (!folder || writer_of_series(path) == 0) continue;
+    if (!folder || (writer_of_series(path) == 0 && folder->expiry_marker.empty())) continue;
     const std::vector<FilePath> files = folder->files();
     const auto first = first_readable_head(files.begin(), files.end());
     const auto last = first_readable_head(files.rbegin(), files.rend());
@@ -127,6 +129,62 @@ std::vector<RetainedSeries> own_series(const BackupRetention::Rule& rule, std::u
     }
     delete_failed_series(*folder);
   }
+  return all;
+}
+
+/// The series beside the active one whose heads can be read, and that have its deployment's name.
+std::vector<RetainedSeries> series_of_deployment(const FilePath& active, const std::string& name) {
+  std::vector<RetainedSeries> all;
+  for (const FilePath& path : active.parent_path().readable_entries()) {
+    Result<SeriesFolder> folder = SeriesFolder::list(path);
+    if (!folder) continue;
+    const std::vector<FilePath> files = folder->files();
+    const auto first = first_readable_head(files.begin(), files.end());
+    const auto last = first_readable_head(files.rbegin(), files.rend());
+    if (first && last && first->origin.deployment == name)
+      all.push_back({std::move(*folder), *first, *last});
+  }
+  return all;
+}
+
+/// Whether only this node can have written the series of release 0.3.0 among these.
+bool has_written_legacy_series(const BackupRetention::Rule& rule,
+                               const std::vector<RetainedSeries>& all) {
+  std::uint64_t upgraded_ms = rule.upgraded_ms;
+  std::uint64_t ended_ms = 0;
+  std::set<std::uint64_t> rivals;
+  std::set<std::uint64_t> founded_later;
+  for (const RetainedSeries& series : all) {
+    const BackupOrigin& origin = series.first.origin;
+    const bool is_new = origin.is_first_start && origin.history != 0;
+    if (origin.is_legacy()) {
+      ended_ms = std::max({ended_ms, series.first.entry.span.from_ms, series.last.entry.cut_ms});
+    } else if (is_same_cluster(origin.identity, rule.identity)) {
+      if (is_new) return false;
+      upgraded_ms = std::min(upgraded_ms, series.first.entry.cut_ms);
+    } else {
+      (is_new ? founded_later : rivals).insert(origin.identity.writer);
+    }
+  }
+  return std::ranges::includes(founded_later, rivals) &&
+         ended_ms <= upgraded_ms + BackupRecorder::lag_max_ms &&
+         upgraded_ms <= ended_ms + upgrade_pause_max_ms;
+}
+
+/// The node's series of release 0.3.0, oldest first, if `keeper` supersedes them all. They do not
+/// expire one by one, because only the time since the upgrade shows that nobody continues them.
+std::vector<RetainedSeries> expired_legacy_series(const BackupRetention::Rule& rule,
+                                                  const RetainedSeries& keeper) {
+  const auto is_legacy = [](const FilePath& path) { return writer_of_series(path) == 0; };
+  if (rule.upgraded_ms == 0 ||
+      std::ranges::none_of(rule.active.parent_path().readable_entries(), is_legacy))
+    return {};
+  std::vector<RetainedSeries> all =
+      series_of_deployment(rule.active, keeper.first.origin.deployment);
+  if (!has_written_legacy_series(rule, all)) return {};
+  std::erase_if(all, [](const RetainedSeries& each) { return !each.first.origin.is_legacy(); });
+  const auto is_superseded = [&](const RetainedSeries& each) { return keeper.supersedes(each); };
+  if (!std::ranges::all_of(all, is_superseded)) all.clear();
   return all;
 }
 
@@ -204,6 +262,20 @@ void BackupRetention::plan(std::uint64_t now_ms) {
   const std::uint64_t cutoff_ms = retention_cutoff(steady, now_ms, retention_ms);
   for (RetainedSeries& series : all) series.find_anchor(cutoff_ms, damaged_);
   std::set<const RetainedSeries*> relied_on;
+  const auto rely_on = [&](const RetainedSeries& keeper) {
+    if (!relied_on.insert(&keeper).second) return;
+    for (const FilePath& file : keeper.anchor_files) checks_.emplace_back(file, file);
+  };
+  const auto anchored = std::find_if(all.rbegin(), all.rend(),
+                                     [](const RetainedSeries& each) { return each.anchor > 0; });
+  if (anchored != all.rend()) {
+    for (RetainedSeries& legacy : expired_legacy_series(rule_, *anchored)) {
+      std::vector<FilePath> files = std::move(legacy.folder.unfinished);
+      std::ranges::copy(whole_series(legacy.folder), std::back_inserter(files));
+      expired_.push_back({expiry_marker_path(legacy.folder.path), std::move(files)});
+      rely_on(*anchored);
+    }
+  }
   for (const RetainedSeries& series : all) {
     const auto successor = std::find_if(all.rbegin(), all.rend(), [&](const RetainedSeries& each) {
       return &each != &series && series.folder.path != rule_.active && each.supersedes(series);
@@ -216,9 +288,7 @@ void BackupRetention::plan(std::uint64_t now_ms) {
     expired_.push_back(
         {is_superseded ? expiry_marker_path(folder) : expiry_marker_path(folder, series.anchor),
          files});
-    const RetainedSeries& keeper = is_superseded ? *successor : series;
-    if (!relied_on.insert(&keeper).second) continue;
-    for (const FilePath& file : keeper.anchor_files) checks_.emplace_back(file, file);
+    rely_on(is_superseded ? *successor : series);
   }
 }
 

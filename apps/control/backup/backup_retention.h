@@ -2,7 +2,8 @@
 //
 // Deletes the files of one node and object that the retention no longer needs. A file goes only if
 //
-//   - it is of the node's own cluster, which the files of release 0.3.0 cannot show;
+//   - it is of the node's own cluster. The files of release 0.3.0 name none, so they must have
+//     ended at the node's upgrade, and no other cluster may have a claim to them;
 //   - an intact base of this node that can be restored follows it, in the log and in time; and
 //   - that base is older than the retention. Only the time during which a series or the running
 //     node saw a steady clock counts, so a clock that jumps ahead expires nothing.
@@ -21,6 +22,9 @@ class BackupRetention {
     BackupIdentity identity{};
     Duration retention{};
     std::uint64_t steady_since_ms = 0;  ///< The node's clock has not jumped since then.
+    /// When a data directory of release 0.3.0 or earlier began its first series of a later one. It
+    /// is 0 for any other directory.
+    std::uint64_t upgraded_ms = 0;
   };
 
   explicit BackupRetention(Rule rule) : rule_(std::move(rule)) {}

@@ -5,8 +5,10 @@
 
 #include <algorithm>
 
+#include "apps/control/records/record.h"
 #include "apps/control/repair/history_monitor.h"
 #include "apps/control/revision/cluster_identity.h"
+#include "apps/control/start/first_contact.h"
 #include "apps/service/comparison/state_comparison.h"
 #include "apps/service/coverage_mark.h"
 #include "core/kernel/recovery/guard.h"
@@ -26,6 +28,15 @@ constexpr Duration backup_clock_jump_min = 60s;
 /// A bucket may refuse single requests at any time, so a write must have failed for this long.
 constexpr Duration backup_failing_after = 5s;
 constexpr Duration backup_hung_after = 30s;
+
+/// As BackupRetention::Rule::upgraded_ms. The node's first series may have expired, but the
+/// writer's id was stored when that series began.
+std::uint64_t time_of_upgrade(const FilePath& directory, std::uint64_t now_ms) {
+  if (!is_claimed(directory) || read_contact(directory) != Contact::Unknown) return 0;
+  const FilePath id = records::Record{directory, records::Kind::BackupWriter}.path();
+  const Duration age = std::max(id.system().inspect(id.string()).age, Duration{});
+  return now_ms - std::min(now_ms, static_cast<std::uint64_t>(age / 1ms));
+}
 
 }  // namespace
 
@@ -260,7 +271,8 @@ void ObjectBackup::begin_series(const BackupSource& source, const BackupSettings
        .retention = settings.retention,
        .data_dir = environment_.directory().string(),
        .steady_since_ms = static_cast<std::uint64_t>((steady_since_ + clock_offset_) / 1ms),
-       .archive = archive_}}});
+       .archive = archive_,
+       .upgraded_ms = time_of_upgrade(environment_.directory(), now_ms())}}});
   const auto store = [this](BackupChunk chunk) {
     has_overflowed_ = writer_.queued_bytes() >= BackupQueue::queued_bytes_max;
     if (has_overflowed_) return false;

@@ -28,6 +28,7 @@ class SeriesWriter {
     std::string data_dir{};             ///< If it is on the same file system, room is left for it.
     std::uint64_t steady_since_ms = 0;  ///< As in BackupRetention::Rule.
     std::shared_ptr<DeploymentArchive> archive{};  ///< It may be null.
+    std::uint64_t upgraded_ms = 0;                 ///< As in BackupRetention::Rule.
   };
   struct Progress {
     std::uint64_t restorable_to_ms = 0;    ///< By durable files; 0: nothing yet.
@@ -52,8 +53,8 @@ class SeriesWriter {
   Status check_room(std::uint64_t size) const;
 
   Target target_;
-  BackupRetention retention_{
-      {target_.series, target_.origin.identity, target_.retention, target_.steady_since_ms}};
+  BackupRetention retention_{{target_.series, target_.origin.identity, target_.retention,
+                              target_.steady_since_ms, target_.upgraded_ms}};
   Status status_;
   bool has_folder_ = false;
   std::optional<BackupFileWriter> base_;

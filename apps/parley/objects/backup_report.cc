@@ -88,7 +88,7 @@ void print_backup(const BackupReport& report) {
     if (series.bytes == 0) continue;
     fmt::print("  {}: {}, {}, {}{}\n", series.name(), quantity(series.bases.size(), "base"),
                quantity(series.tails.size(), "tail"), quantity(series.bytes, "byte"),
-               series.origin.is_legacy() ? "; from release 0.3.0, so retention keeps it" : "");
+               series.origin.is_legacy() ? "; from release 0.3.0" : "");
   }
   if (!report.archive.empty()) fmt::print("  deployment files: {}\n", report.archive);
   for (const std::string& each : report.problems) fmt::print("  problem: {}\n", each);

@@ -455,6 +455,82 @@ TEST_F(BackupTest, AnAnnouncedDeletionIsNoDamageAndIsFinishedLater) {
   }
 }
 
+class LegacyBackupTest : public BackupTest {
+ protected:
+  /// As in the files of release 0.3.0, no head names a cluster, and the folder names no writer.
+  FilePath write_legacy(std::uint64_t from_ms, std::uint64_t to_ms, const char* name = "test") {
+    const FilePath folder = local_file(root_ / "r1" / (backup_time_text(from_ms) + "-7c1a3855"));
+    EXPECT_TRUE(folder.make_directory());
+    for (const bool is_base : {true, false}) {
+      const BackupSpan span{from_ms, is_base ? from_ms : to_ms};
+      const BackupChunk chunk{is_base, 1, span, {}, true, {}, span.to_ms};
+      EXPECT_TRUE(BackupFileWriter(folder, {name}, chunk, {}).append(chunk));
+    }
+    return folder;
+  }
+  void write_as(std::uint64_t cluster, bool is_first_start, std::uint64_t now_ms) {
+    origin_ = origin_of(cluster, cluster);
+    origin_.is_first_start = is_first_start;
+    write_series(now_ms, 'a');
+  }
+
+  static constexpr std::uint64_t upgrade_ms = 100'000'000;
+};
+
+TEST_F(LegacyBackupTest, RetentionDeletesOnlyWhatTheNodeWroteBeforeItsUpgrade) {
+  struct Case {
+    const char* name;
+    bool is_deleted = false;
+    std::uint64_t ended_ms = upgrade_ms - 5'000;
+    std::uint64_t upgraded_ms = upgrade_ms;
+    std::uint64_t began_ms = upgrade_ms;  ///< Of the node's earliest remaining series.
+    Duration retention = 10s;
+    bool is_first_start = false;
+    std::optional<bool> is_other_cluster_new{};
+    bool is_damaged = false;
+  };
+  const Case cases[] = {
+      {.name = "upgraded", .is_deleted = true},
+      {.name = "the first series has expired", .is_deleted = true, .began_ms = 2 * upgrade_ms},
+      {.name = "copied since", .is_deleted = true, .upgraded_ms = 2 * upgrade_ms},
+      {.name = "beside a drill", .is_deleted = true, .is_other_cluster_new = true},
+      {.name = "beside another upgraded cluster", .is_other_cluster_new = false},
+      {.name = "within the retention", .retention = 100s},
+      {.name = "the only intact backup", .is_damaged = true},
+      {.name = "a new directory", .upgraded_ms = 0},
+      {.name = "a new store", .is_first_start = true},
+      {.name = "of a retired cluster", .ended_ms = 10'000},
+      {.name = "continued by another", .ended_ms = upgrade_ms + 5'000, .began_ms = 2 * upgrade_ms}};
+  for (const Case& each : cases) {
+    SCOPED_TRACE(each.name);
+    std::filesystem::remove_all(root_);
+    const FilePath earlier = write_legacy(1'000, 2'000);
+    const FilePath last = write_legacy(3'000, each.ended_ms);
+    const FilePath foreign = write_legacy(4'000, 5'000, "other");
+    ASSERT_TRUE((last / "0000000002.base.tmp").replace({}));
+    if (each.is_other_cluster_new) write_as(0xB, *each.is_other_cluster_new, upgrade_ms - 2'000);
+    write_as(0xA, each.is_first_start, each.began_ms);
+    const FilePath active = local_file(series_);
+    if (each.is_damaged)
+      std::ofstream{backup_file_path(active, true, 1).string(), std::ios::app} << '!';
+    BackupRetention{{active, origin_.identity, each.retention, 0, each.upgraded_ms}}.advance(
+        each.began_ms + 20'000);
+    for (const FilePath& folder : {earlier, last}) {
+      EXPECT_EQ(folder.is_missing(), each.is_deleted);
+      EXPECT_EQ(backup_file_path(folder, false, 1).is_missing(), each.is_deleted);
+    }
+    for (const FilePath& folder : {foreign, active})
+      EXPECT_TRUE(backup_file_path(folder, false, 1).is_file());
+  }
+}
+
+TEST_F(LegacyBackupTest, AnAnnouncedDeletionIsFinished) {
+  const FilePath folder = write_legacy(100, 200);
+  ASSERT_TRUE(expiry_marker_path(folder).replace({}));
+  expire(2'000, 1'000s);
+  EXPECT_TRUE(folder.is_missing());
+}
+
 TEST_F(BackupTest, AClockThatJumpsAheadExpiresNothing) {
   write_two_bases();
   write_series(9'000'000, 'c');
