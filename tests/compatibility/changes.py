@@ -405,6 +405,18 @@ class ChangeTest(HostsTest):
         hosts.start(1)
         wait_until("the change ends", lambda: "revision 2 is applied" in hosts.log(1))
         hosts.expect(1, "GET first", "1")
+        self.check_that_the_call_limit_stays_until_an_apply_sets_it()
+
+    def check_that_the_call_limit_stays_until_an_apply_sets_it(self) -> None:
+        hosts = self.hosts
+        self.assertIn("stays at 20 s", hosts.parley(0, "config check", "--node", "r0"))
+        hosts.restart(1, wipes=True)
+        kept = 'r0, r1 keep plugins.call_limit = "20s", as the default'
+        wait_until("the new directory has it too", lambda: kept in hosts.parley(0, "plan"))
+        file = hosts.home(0) / "kv.toml"
+        file.write_text(file.read_text().replace("['plugins']", "['plugins'], call_limit = '0s'"))
+        self.assertIn("r0, r1 need a restart for plugins.call_limit", hosts.apply(0))
+        self.assertNotIn("stays at 20 s", hosts.parley(1, "config check", "--node", "r1"))
 
     def test_a_recorded_directory_of_format_11_keeps_its_identity(self) -> None:
         """The recording has r0 and r1 after `--renew kv`. r1 got its keys after r0 had started."""
@@ -431,6 +443,7 @@ class ChangeTest(HostsTest):
         hosts.start(0, 1)
         hosts.expect(1, "GET first", "1")
         self.assertEqual(hosts.setting(1, "maxclients"), "77")
+        self.assertNotIn("call_limit", hosts.parley(1, "plan"))
         history = json.loads(hosts.parley(1, "config history", "--json"))
         self.assertEqual([each["revision"] for each in history], [0, 1])
 

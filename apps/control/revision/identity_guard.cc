@@ -31,12 +31,13 @@ bool IdentityGuard::refresh(const Revision& revision) {
   return true;
 }
 
-Bytes IdentityGuard::claim() const {
+Bytes IdentityGuard::claim(bool keeps_earlier_call_limit) const {
   Bytes bytes = encode_fields(own_);
-  if (generation_.number == 0) return bytes;
+  if (generation_.number == 0 && !keeps_earlier_call_limit) return bytes;
   Writer out{bytes};
   out.varint(generation_.number);
   out.varint(generation_.id);
+  if (keeps_earlier_call_limit) out.flag(true);
   return bytes;
 }
 

@@ -18,8 +18,8 @@ class IdentityGuard {
   /// Takes in the node's current histories. True if `own` has changed.
   bool refresh(const Revision& revision);
   const ClusterIdentity& own() const { return own_; }
-  /// For hellos: `own`, followed by the generation if there has been a recovery.
-  Bytes claim() const;
+  /// For hellos: `own`, the generation and the flag. It omits those at the end that are 0.
+  Bytes claim(bool keeps_earlier_call_limit) const;
   /// Of the durable objects that the node hosts.
   const HistoryIds& histories() const { return histories_; }
   /// Whether one of the node's objects has no history yet.

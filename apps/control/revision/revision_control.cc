@@ -4,6 +4,7 @@
 #include "apps/control/repair/lost_logs.h"
 #include "apps/control/revision/registry_frames.h"
 #include "apps/control/revision/revision_file.h"
+#include "apps/control/start/earlier_call_limit.h"
 #include "apps/control/start/first_contact.h"
 #include "apps/service/coverage_mark.h"
 #include "core/kernel/node.h"
@@ -88,8 +89,12 @@ std::string RevisionControl::awaited_after_upgrade(Duration since_adoption) {
 
 IdentityGuard* RevisionControl::identity() {
   if (!environment_.guards_revisions()) return nullptr;
-  if (identity_.refresh(*reconciler_.revision()) || !environment_.greeter().has_identity())
-    environment_.greeter().set_identity(identity_.claim());
+  if (identity_.refresh(*reconciler_.revision()) || !environment_.greeter().has_identity()) {
+    const bool keeps_limit = environment_.tables().deployment.plugin_call_limit != Duration{} &&
+                             setting_in(loader_.local_facts().own_settings, call_limit_setting) ==
+                                 earlier_call_limit_shown;
+    environment_.greeter().set_identity(identity_.claim(keeps_limit));
+  }
   return &identity_;
 }
 

@@ -23,6 +23,16 @@ std::optional<revision::ClusterIdentity> identity_in(const ClusterHint& hint) {
   return in.ok() ? std::optional{identity} : std::nullopt;
 }
 
+/// See IdentityGuard::claim.
+bool claims_earlier_call_limit(const std::pair<const PrincipalId, ClusterHint>& answer) {
+  Reader in{answer.second.identity};
+  revision::ClusterIdentity identity;
+  revision::read_field(in, identity);
+  in.varint();  // The number of the generation,
+  in.varint();  // and its id.
+  return in.flag() && in.ok();
+}
+
 bool may_have_data(const ClusterHint& hint) {
   const auto identity = identity_in(hint);
   return hint.revision > 0 || !identity || !identity->known.empty() || identity->store != 0;
@@ -90,6 +100,9 @@ Result<std::string> ClusterJoin::attempt() {
   const bool has_data = is_claimed(directory_) && (!stored.is_first() || !is_unused(directory_));
   const bool must_wait = has_met_cluster_ || (!stored.is_first() && !number);
   const Hints hints = ask(has_data && !must_wait ? 300ms : 2s);
+  has_earlier_call_limit_ =
+      static_cast<std::size_t>(std::ranges::count_if(hints, claims_earlier_call_limit)) >
+      revision::electorate_of(file_, {}).faulty_max;
   // A node records the ids just after it has joined, so until then it knows its cluster no better
   // than an empty one.
   const bool lacks_ids =

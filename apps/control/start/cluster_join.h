@@ -40,6 +40,8 @@ class ClusterJoin {
   /// Stores the cluster's revision if the node needs it. Returns why the node must wait and try
   /// again; empty if it may boot.
   Result<std::string> attempt();
+  /// Whether the peers have reported that they keep the limit of earlier_call_limit.h.
+  bool has_earlier_call_limit() const { return has_earlier_call_limit_; }
 
  private:
   using Hints = std::map<PrincipalId, ClusterHint>;
@@ -75,6 +77,7 @@ class ClusterJoin {
   std::vector<FilePath> local_directories_;
   std::optional<revision::LostRevision> lost_;  ///< While the node has no intact copy.
   bool has_met_cluster_ = false;
+  bool has_earlier_call_limit_ = false;
   std::string reason_;
 };
 

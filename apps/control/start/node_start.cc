@@ -10,6 +10,7 @@
 #include "apps/control/revision/compose.h"
 #include "apps/control/revision/erasure.h"
 #include "apps/control/revision/revision_file.h"
+#include "apps/control/start/earlier_call_limit.h"
 #include "apps/control/start/first_contact.h"
 #include "apps/control/start/first_document.h"
 #include "apps/control/start/greeter.h"
@@ -58,6 +59,7 @@ Result<StoredStart> open_for_start(
                      .applied = summarize(latest->documents.back().content),
                      .settings = first_node_settings(directories),
                      .knows_cluster = knows_cluster(directories.front())};
+  stored.has_earlier_call_limit = std::ranges::any_of(present, had_earlier_call_limit);
   for (const revision::PastRevision& past : revision::read_history(directories.front())) {
     if (past.number < latest->number)
       stored.earlier_settings.push_back(summarize(past.content).settings);

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 
+#include "apps/control/start/earlier_call_limit.h"
 #include "core/base/assert.h"
 
 namespace parley {
@@ -43,8 +44,10 @@ bool reaches_peers_with(const std::string& key, const std::vector<std::string>& 
 /// For nodes that have no record of their settings.
 revision::NodeSettings first_settings(const StoredStart& stored, const FileProposal& file,
                                       const std::vector<std::string>& nodes) {
-  revision::NodeSettings record = following(revision::NodeSettings::of_file(file.document.settings),
-                                            file, *stored.revision, stored.applied);
+  revision::NodeSettings record = revision::NodeSettings::of_file(file.document.settings);
+  if (stored.has_earlier_call_limit)
+    record.values.emplace(call_limit_setting, earlier_call_limit_value);
+  record = following(std::move(record), file, *stored.revision, stored.applied);
   for (const auto& [key, value] : file.document.settings) {
     // The revision decides whether a node has a port.
     if (reaches_peers_with(key, nodes) && (record.values.contains(key) || !key.ends_with(".resp")))

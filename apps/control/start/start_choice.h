@@ -18,6 +18,7 @@ struct StoredStart {
   std::optional<DocumentSummary> kept{};                    ///< As in first_document.h,
   std::optional<DocumentSummary> fetched{};                 ///< like this one.
   bool knows_cluster = false;
+  bool has_earlier_call_limit = false;  ///< As in earlier_call_limit.h, by a directory or by peers.
 };
 
 /// Why a node does not simply run its file. The node logs it as a warning.

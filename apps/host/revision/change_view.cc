@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/revision/change_view.h"
 
+#include "apps/control/start/earlier_call_limit.h"
 #include "apps/host/revision/founding_key.h"
 #include "apps/host/revision/settings.h"
 
@@ -20,8 +21,9 @@ std::vector<std::string> differences_of_nodes(const Revision& revision, const Su
   std::vector<std::string> lines;
   lines.reserve(keeping.size() + waiting.size());
   for (const auto& [setting, nodes] : keeping) {
-    lines.push_back(revision.names_of(nodes) + (nodes.size() == 1 ? " keeps " : " keep ") +
-                    setting + ", from the host's own file");
+    lines.push_back(
+        revision.names_of(nodes) + (nodes.size() == 1 ? " keeps " : " keep ") + setting +
+        (setting.ends_with(earlier_call_limit_shown) ? "" : ", from the host's own file"));
   }
   for (const auto& [key, nodes] : waiting) {
     lines.push_back(revision.names_of(nodes) + (nodes.size() == 1 ? " needs" : " need") +

@@ -26,7 +26,7 @@ class JoiningHost final : private JoinEnvironment, private HostLog {
         options_(options),
         self_(own.deployment.principals[node.value]) {}
 
-  Status run(PrincipalId node, const PrincipalSet& local) {
+  Result<bool> run(PrincipalId node, const PrincipalSet& local) {
     JoinRule rule;
     if (options_.owns_process && !options_.forces_founding)
       rule = {founding_forbidden_because(own_.deployment), earlier_nodes_of(own_.deployment, node)};
@@ -38,7 +38,7 @@ class JoiningHost final : private JoinEnvironment, private HostLog {
       if (!reason) return reason.error();
       // Until the service has started, systemd would end it after a timeout.
       if (options_.owns_process && *reason != reason_) sd_notify("READY=1\nSTATUS=" + *reason);
-      if (reason->empty()) return {};
+      if (reason->empty()) return join.has_earlier_call_limit();
       wait(*reason);
     }
   }
@@ -98,8 +98,8 @@ class JoiningHost final : private JoinEnvironment, private HostLog {
 
 }  // namespace
 
-Status join_cluster(ReloadableDeployment& file, const OpenedDeployment& own, PrincipalId node,
-                    const PrincipalSet& local, const JoinOptions& options) {
+Result<bool> join_cluster(ReloadableDeployment& file, const OpenedDeployment& own, PrincipalId node,
+                          const PrincipalSet& local, const JoinOptions& options) {
   return JoiningHost{file, own, node, options}.run(node, local);
 }
 

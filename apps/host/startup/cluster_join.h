@@ -16,7 +16,8 @@ struct JoinOptions {
 
 /// Stores that revision in the node's directory. It blocks while the cluster does not list the
 /// node. `own` was opened from `file`. The `local` nodes start with this one, and are not asked.
-Status join_cluster(ReloadableDeployment& file, const OpenedDeployment& own, PrincipalId node,
-                    const PrincipalSet& local, const JoinOptions& options);
+/// Returns ClusterJoin::has_earlier_call_limit.
+Result<bool> join_cluster(ReloadableDeployment& file, const OpenedDeployment& own, PrincipalId node,
+                          const PrincipalSet& local, const JoinOptions& options);
 
 }  // namespace parley

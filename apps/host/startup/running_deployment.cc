@@ -6,6 +6,7 @@
 #include "apps/assembly/make_tables.h"
 #include "apps/assembly/plugin_uses.h"
 #include "apps/assembly/reload_rules.h"
+#include "apps/control/start/earlier_call_limit.h"
 #include "apps/host/deployment/text_file.h"
 #include "apps/host/keys/key_plan.h"
 #include "apps/host/keys/secrets.h"
@@ -193,6 +194,9 @@ std::variant<OpenedDeployment, int> RunningDeployment::open(const std::vector<st
   nodes_ = nodes;
   first_node_ = nodes.empty() ? places.principals.front().name : nodes.front();
   Result<std::optional<OpenedDeployment>> stored = open_chosen(own, nodes);
+  if (stored && keeps_earlier_call_limit(offered_.settings))
+    log_info(first_node_, earlier_call_limit_notice());
+  keep_call_limit(offered_.settings, own);
   if (stored && !*stored) return opening;
   if (const Status status = stored ? store_started(**stored, nodes) : stored.error(); !status) {
     if (problems == nullptr) return fail(status.error());
@@ -206,18 +210,21 @@ std::variant<OpenedDeployment, int> RunningDeployment::open(const std::vector<st
 /// `own` is the opened file, or null if it has errors.
 Result<StartChoice> RunningDeployment::choose(const OpenedDeployment* own,
                                               const std::vector<std::string>& nodes) {
+  bool has_earlier_call_limit = false;
   // A node that is being removed is no longer in the file.
   if (const auto listed = own == nullptr ? Error{} : chosen_nodes(own->deployment, nodes)) {
     PrincipalSet local;
     for (const PrincipalId node : *listed) local.insert(node);
     for (const PrincipalId node : *listed) {
-      if (Status joined = join_cluster(file_, *own, node, local, joining_); !joined)
-        return joined.error();
+      const Result<bool> joined = join_cluster(file_, *own, node, local, joining_);
+      if (!joined) return joined.error();
+      has_earlier_call_limit |= *joined;
     }
   }
   HostLog log{first_node_};
-  const Result<StoredStart> stored = open_for_start(directories_, summary_of, log);
+  Result<StoredStart> stored = open_for_start(directories_, summary_of, log);
   if (!stored) return stored.error();
+  stored->has_earlier_call_limit |= has_earlier_call_limit;
   plugins_.prepare_start(directories_, stored->revision);
   FileProposal file =
       OwnFile{path()}.proposal(stored->settings.value_or(NodeSettings{}), *stored->revision);
@@ -324,8 +331,7 @@ Result<OpenedDeployment> RunningDeployment::open_version(Version& version, bool 
   version.object_builds = builds_of_objects(opened->deployment, *opened->catalogue);
   // Nodes that run the same settings report the same hash, although their files may be outdated.
   const bool runs_applied =
-      revision.is_first() ? follows_file_
-                          : local_facts_of(version.settings, {}, revision).own_settings.empty();
+      revision.is_first() ? follows_file_ : runs_applied_settings(version.settings, revision);
   const std::string text = runs_applied ? applied_text_of(revision) : version.file_text;
   opened->config_hash = config_hash_of(text);
   opened->file_hash = file_hash_of(text);
@@ -363,6 +369,7 @@ Result<RereadDeployment> RunningDeployment::reread() {
   }
   const FileProposal file = OwnFile{path()}.proposal(running_.settings, current);
   offered_.settings = (follows_file_ ? with_edited_paths : with_edits)(running_.settings, file);
+  keep_call_limit(offered_.settings, own);
   Result<RereadDeployment> read = as_reread(runs_file ? std::move(*own) : open_version(offered_));
   if (!read) return read;
   if (Status kept = plugins_.keep(offered_.builds); !kept) return kept.error();

@@ -3,6 +3,7 @@
 
 #include <chrono>
 
+#include "apps/control/start/earlier_call_limit.h"
 #include "apps/host/deployment/address.h"
 #include "apps/host/keys/secrets.h"
 #include "apps/host/revision/change_view.h"
@@ -234,10 +235,24 @@ revision::LocalFacts local_facts_of(const revision::NodeSettings& record,
     if (is_taken_by_all(key, running, applied) && facts.own_settings.size() < reported_max)
       facts.own_settings[key] = shown_setting(running, key);
   }
+  if (keeps_earlier_call_limit(record) && facts.own_settings.contains(call_limit_setting))
+    facts.own_settings[call_limit_setting] = earlier_call_limit_shown;
   for (const std::string& key : revision::differing_settings(
            record.values, settings_to_run(record.values, started_with, applied)))
     facts.awaiting_restart.push_back(key);
   return facts;
+}
+
+bool runs_applied_settings(const revision::NodeSettings& record,
+                           const revision::Revision& revision) {
+  return std::ranges::all_of(
+      local_facts_of(record, {}, revision).own_settings,
+      [](const auto& each) { return each.second == earlier_call_limit_shown; });
+}
+
+void keep_call_limit(const revision::NodeSettings& record, OpenedDeployment* own) {
+  if (own != nullptr && keeps_earlier_call_limit(record))
+    own->deployment.plugin_call_limit = earlier_call_limit;
 }
 
 SettingValues settings_to_run(SettingValues values, const SettingValues& started_with,

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "apps/host/revision/revision_source.h"
+#include "apps/host/startup/opened_deployment.h"
 #include "apps/host/startup/own_file.h"
 
 namespace parley {
@@ -49,6 +50,13 @@ class SettingsPlan {
 revision::LocalFacts local_facts_of(const revision::NodeSettings& record,
                                     const revision::SettingValues& started_with,
                                     const revision::Revision& revision);
+
+/// Whether no file gives the node another value than the revision does.
+bool runs_applied_settings(const revision::NodeSettings& record,
+                           const revision::Revision& revision);
+
+/// Gives the node's opened file the call limit that the node keeps. `own` may be null.
+void keep_call_limit(const revision::NodeSettings& record, OpenedDeployment* own);
 
 /// The values with which a process reads its revision: the record's, except those that an apply has
 /// changed and that need a restart.

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/control/start/earlier_call_limit.h"
 #include "apps/host/deployment/explain.h"
 #include "apps/host/deployment/json_schema.h"
 #include "apps/host/deployment/object_profile.h"
@@ -14,6 +15,7 @@
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/local_nodes.h"
 #include "apps/host/startup/opened_deployment.h"
+#include "apps/host/startup/own_file.h"
 #include "apps/host/startup/revision_reader.h"
 #include "apps/parley/server/config_revisions.h"
 #include "apps/parley/server/startup_check.h"
@@ -109,6 +111,16 @@ void note_founding_by_majority(const OpenedDeployment& opened) {
              "store; add founding = \"all\" to [deployment], or \"never\" once the cluster runs\n");
 }
 
+void note_earlier_call_limit(const ConfigOptions& options, const Deployment& deployment) {
+  const std::vector<FilePath> directories = node_directories(deployment, options.nodes);
+  const std::optional<revision::NodeSettings> record = first_node_settings(directories);
+  const bool is_kept = record ? keeps_earlier_call_limit(*record)
+                              : std::ranges::any_of(directories, had_earlier_call_limit);
+  if (is_kept && !revision::settings_of(revision::tree_of_file(OwnFile{options.file}.text()))
+                      .contains(call_limit_setting))
+    fmt::print(stderr, "note: {}\n", earlier_call_limit_notice());
+}
+
 /// Does what `parley run` does before it opens stores and sockets. Returns the exit code.
 int check_as_run(const ConfigOptions& options) {
   const auto opening = open_deployment(
@@ -136,6 +148,7 @@ int check_as_run(const ConfigOptions& options) {
     fmt::print(stderr, "warning: {}\n", warning);
   }
   note_founding_by_majority(opened);
+  note_earlier_call_limit(options, opened.deployment);
   if (!nodes) {
     fmt::print(stderr,
                "not checked: the addresses, keys and data directory of each node; "

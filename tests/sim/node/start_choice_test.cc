@@ -170,6 +170,17 @@ TEST(StartChoiceTest, TheReasonNamesTheFileAndACommand) {
             "or `parley config get`");
 }
 
+TEST(StartChoiceTest, OnlyANodeWithoutARecordAndWithoutTheKeyTakesTheEarlierCallLimit) {
+  const auto limit = [](StoredStart stored, const SettingValues& settings) {
+    stored.has_earlier_call_limit = true;
+    const StartChoice choice = choose_start(stored, file("own", settings), {"r1"});
+    return revision::setting_in(choice.options.at(0).settings.values, "plugins.call_limit");
+  };
+  EXPECT_EQ(limit({}, {}), "\"20s\"");
+  EXPECT_EQ(limit({}, {{"plugins.call_limit", "own"}}), "own");
+  EXPECT_EQ(limit(before_first_apply(), {}), "");
+}
+
 TEST(StartChoiceTest, ANodeWithoutARecordKeepsTheValuesWithWhichItReachedItsPeers) {
   StoredStart stored = with(after_apply(2, "new"), &StoredStart::settings, {});
   revision::Revision changed = *stored.revision;
