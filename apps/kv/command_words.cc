@@ -97,26 +97,6 @@ CommandReply not_an_integer() {
   return failure("ERR value is not an integer or out of range");
 }
 
-std::span<const CommandReply> items_in(const CommandReply& reply) {
-  const auto* const items = std::get_if<CommandReply::Array>(&reply.value);
-  return items == nullptr ? std::span<const CommandReply>{} : std::span{*items};
-}
-
-std::string_view text_in(const CommandReply& reply) {
-  const auto* const text = std::get_if<std::string>(&reply.value);
-  return text == nullptr ? "" : std::string_view{*text};
-}
-
-std::string_view error_in(const CommandReply& reply) {
-  const auto* const error = std::get_if<CommandReply::Failure>(&reply.value);
-  return error == nullptr ? "" : std::string_view{error->text};
-}
-
-std::int64_t number_in(const CommandReply& reply) {
-  const auto* const number = std::get_if<std::int64_t>(&reply.value);
-  return number == nullptr ? 0 : *number;
-}
-
 void append_push_header(std::string& out, std::size_t count, Protocol protocol) {
   const std::size_t start = out.size();
   append_array_header(out, count);

@@ -29,12 +29,6 @@ inline CommandReply bulk_reply(std::string text) {
   return {std::move(text)};
 }
 
-// These return nothing, or 0, for a reply of another type.
-std::span<const CommandReply> items_in(const CommandReply& reply);
-std::string_view text_in(const CommandReply& reply);
-std::string_view error_in(const CommandReply& reply);
-std::int64_t number_in(const CommandReply& reply);
-
 /// What stands before the items of a message: a push in RESP3, and an array in RESP2.
 void append_push_header(std::string& out, std::size_t count, Protocol protocol);
 

@@ -22,24 +22,13 @@ enum TrailField : std::uint8_t {
   trail_fields_count,
 };
 
-std::span<const CommandReply> inquired_items(const CommandReply& reply) {
-  const auto* const items = std::get_if<CommandReply::Array>(&reply.value);
-  return items == nullptr ? std::span<const CommandReply>{} : std::span{*items};
-}
-
-std::uint64_t inquired_number(const CommandReply& reply) {
-  const auto* const number = std::get_if<std::int64_t>(&reply.value);
-  return static_cast<std::uint64_t>(number == nullptr ? 0 : *number);
-}
-
-std::string inquired_text(const CommandReply& reply) {
-  const auto* const text = std::get_if<std::string>(&reply.value);
-  return text == nullptr ? std::string{} : *text;
+std::uint64_t unsigned_in(const CommandReply& reply) {
+  return static_cast<std::uint64_t>(resp::number_in(reply));
 }
 
 resp::Words inquired_texts(const CommandReply& reply) {
   resp::Words texts;
-  for (const CommandReply& item : inquired_items(reply)) texts.push_back(inquired_text(item));
+  for (const CommandReply& item : resp::items_in(reply)) texts.emplace_back(resp::text_in(item));
   return texts;
 }
 
@@ -47,8 +36,8 @@ resp::Words inquired_texts(const CommandReply& reply) {
 std::vector<CommandReply::Array> trail_from(const Object& replica, std::uint64_t sequence) {
   const CommandReply trail = inquire(replica, {"ACTIONS", std::to_string(sequence)});
   std::vector<CommandReply::Array> actions;
-  for (const CommandReply& each : inquired_items(trail)) {
-    const std::span<const CommandReply> fields = inquired_items(each);
+  for (const CommandReply& each : resp::items_in(trail)) {
+    const std::span<const CommandReply> fields = resp::items_in(each);
     if (fields.size() >= trail_fields_count) actions.emplace_back(fields.begin(), fields.end());
   }
   return actions;
@@ -56,19 +45,19 @@ std::vector<CommandReply::Array> trail_from(const Object& replica, std::uint64_t
 
 AdminAction action_in_trail(const CommandReply::Array& fields, std::uint64_t now_ms) {
   const auto known_word = [&](TrailField field) {
-    const std::string text = inquired_text(fields[field]);
+    const std::string text{resp::text_in(fields[field])};
     return text.empty() ? text : audit_word(text);
   };
-  const std::uint64_t time_ms = inquired_number(fields[trail_time]);
+  const std::uint64_t time_ms = unsigned_in(fields[trail_time]);
   return {.time_ms = time_ms == 0 ? now_ms : time_ms,
           .is_dated = time_ms != 0,
-          .id = inquired_number(fields[trail_id]),
+          .id = unsigned_in(fields[trail_id]),
           .user = known_word(trail_user),
           .address = known_word(trail_address),
-          .database = static_cast<std::int64_t>(inquired_number(fields[trail_database])),
-          .text = (inquired_number(fields[trail_in_script]) == 0 ? "" : "script: ") +
+          .database = resp::number_in(fields[trail_database]),
+          .text = (unsigned_in(fields[trail_in_script]) == 0 ? "" : "script: ") +
                   audit_words(inquired_texts(fields[trail_words])),
-          .batch_position = inquired_number(fields[trail_batch_position])};
+          .batch_position = unsigned_in(fields[trail_batch_position])};
 }
 
 }  // namespace
@@ -101,19 +90,19 @@ bool keeps_actions(const resp::DataCommands* commands) {
 
 std::vector<AdminAction> ActionCursor::read(const Object& replica, std::uint64_t now_ms) {
   std::vector<CommandReply::Array> trail = trail_from(replica, sequence_);
-  const std::uint64_t first = trail.empty() ? 0 : inquired_number(trail.front()[trail_sequence]);
-  if (sequence_ > 0 && first == sequence_ && inquired_number(trail.front()[trail_id]) == id_) {
+  const std::uint64_t first = trail.empty() ? 0 : unsigned_in(trail.front()[trail_sequence]);
+  if (sequence_ > 0 && first == sequence_ && unsigned_in(trail.front()[trail_id]) == id_) {
     trail.erase(trail.begin());
   } else if (sequence_ > 0 && first <= sequence_) {
     // The last action is gone without being displaced, so a snapshot has begun another trail.
     sequence_ = 0;
     trail = trail_from(replica, 0);
   }
-  missed_ = trail.empty() ? 0 : inquired_number(trail.front()[trail_sequence]) - sequence_ - 1;
+  missed_ = trail.empty() ? 0 : unsigned_in(trail.front()[trail_sequence]) - sequence_ - 1;
   std::vector<AdminAction> actions;
   actions.reserve(trail.size());
   for (const CommandReply::Array& fields : trail) {
-    sequence_ = inquired_number(fields[trail_sequence]);
+    sequence_ = unsigned_in(fields[trail_sequence]);
     id_ = actions.emplace_back(action_in_trail(fields, now_ms)).id;
   }
   return actions;
@@ -121,7 +110,7 @@ std::vector<AdminAction> ActionCursor::read(const Object& replica, std::uint64_t
 
 AdministrativeCommands administrative_commands(const Object& object) {
   const CommandReply reply = inquire(object, {"FLAGGED"});
-  const std::span<const CommandReply> lists = inquired_items(reply);
+  const std::span<const CommandReply> lists = resp::items_in(reply);
   if (lists.size() < 2) return {};
   return {inquired_texts(lists[0]), inquired_texts(lists[1])};
 }
@@ -131,7 +120,7 @@ std::vector<std::string> intended_actions(const Object& object, ByteView method)
   question.insert(question.begin(), "INTENDED");
   const CommandReply reply = inquire(object, question);
   std::vector<std::string> texts;
-  for (const CommandReply& each : inquired_items(reply))
+  for (const CommandReply& each : resp::items_in(reply))
     texts.push_back(audit_words(inquired_texts(each)));
   return texts;
 }
@@ -142,7 +131,7 @@ Bytes method_preceding(const Object& replica, ByteView logged, std::uint64_t bat
   if (!command || batch_position == 0) return {};
   resp::Words question{"PRECEDING", std::to_string(batch_position)};
   question.insert(question.end(), command->words.begin(), command->words.end());
-  const std::uint64_t kept = inquired_number(inquire(replica, question));
+  const std::uint64_t kept = unsigned_in(inquire(replica, question));
   if (kept == 0 || kept >= command->words.size()) return {};
   command->words.resize(kept);
   Bytes method = to_bytes(logged.first(logged.size() - inner->size()));
