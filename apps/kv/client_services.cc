@@ -447,7 +447,8 @@ void ClientServices::check_health() {
   if (facts_.has_object() && service_.driver().suspension(facts_.instance) != nullptr) {
     return release_clients("the object is suspended on this node");
   }
-  if (!follows_events() && cluster_version() >= 4 && facts_.capabilities.has(Capability::Events)) {
+  if (!follows_events() && cluster_version() >= cluster_version_events &&
+      facts_.capabilities.has(Capability::Events)) {
     return release_clients("this node is no longer a member");
   }
   const ClusterView view = cluster_view();

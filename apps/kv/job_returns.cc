@@ -10,7 +10,6 @@
 namespace parley::resp {
 namespace {
 
-constexpr std::uint32_t cluster_version_returns = 7;
 constexpr std::size_t calls_per_return_max = 1'024;
 /// Bounds the memory during a long outage. The earliest calls are the likeliest to be in the log.
 constexpr std::size_t due_returns_max = 262'144;

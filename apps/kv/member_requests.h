@@ -17,8 +17,6 @@
 
 namespace parley::resp {
 
-/// From this cluster version on, every member takes the requests.
-inline constexpr std::uint32_t cluster_version_member_requests = 7;
 inline constexpr const char* file_request = "PARLEY.FILE";
 inline constexpr const char* step_request = "PARLEY.STEP";
 

@@ -19,9 +19,8 @@ bool Session::shares_batches() const {
 }
 
 bool Session::batches_transactions() const {
-  constexpr std::uint32_t since_cluster_version = 6;
   return facts_.batches_transactions && shares_batches() &&
-         host_.cluster_version() >= since_cluster_version;
+         host_.cluster_version() >= cluster_version_batched_transactions;
 }
 
 /// Whether the command may run before the queue of data commands has been answered.

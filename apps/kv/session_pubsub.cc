@@ -62,7 +62,7 @@ void Session::subscribe(Subscriptions::Kind kind, const Words& words) {
                           "ERR " + facts_.capabilities.refusal(Capability::Events));
   }
   // Below version 4 nothing can be published, but the port still announces +switch-master.
-  if (has_events && !host_.follows_events() && host_.cluster_version() >= 4) {
+  if (has_events && !host_.follows_events() && host_.cluster_version() >= cluster_version_events) {
     // A configuration master removes a slow node for a while, so the client should try another.
     if (host_.is_outside_members()) {
       return refuse_command(ErrorKind::NotApplied,

@@ -18,9 +18,6 @@ namespace resp {
 class DataCommands;
 }  // namespace resp
 
-/// From this cluster version on, a command names its sender, and a backup lists the actions.
-inline constexpr std::uint32_t cluster_version_audit = 7;
-
 enum class ActionOutcome : std::uint8_t {
   Done,
   DoneEarlier,  ///< The node has found it in the log while it was catching up.

@@ -15,8 +15,6 @@ namespace parley {
 
 class ObjectService;
 
-/// From this cluster version on, every member serves the feed.
-inline constexpr std::uint32_t cluster_version_event_feed = 7;
 /// Takes an encoded FeedOrder, and is answered at once.
 inline constexpr PortId port_feed_order{0xFE4D};
 /// The position of an instance that has handed its state over, and so has no further events.

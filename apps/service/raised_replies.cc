@@ -62,7 +62,7 @@ void raise_reply_limit(ObjectService& service, InstanceId object, PortId port, B
   if (service.supervisor_of(object) == nullptr) return;
   const CallTarget& target = service.target(object);
   if (target.commands() == nullptr || target.commands()->find("parley.with") == nullptr ||
-      service.cluster_version(object) <= cluster_version_waits ||
+      service.cluster_version(object) < cluster_version_node_limits ||
       !measure_memory(service, object, memory_limit).has_spare_room())
     return;
   if (port == port_call) {

@@ -8,6 +8,7 @@
 #include <optional>
 
 #include "apps/service/capabilities.h"
+#include "apps/service/cluster_versions.h"
 #include "core/api/call.h"
 
 namespace parley {

@@ -39,7 +39,7 @@ std::unique_ptr<Object> SessionObject::clone() const {
 void SessionObject::write_memory(Bytes& out) const {
   Writer writer{out};
   if (is_frozen()) writer.raw(ByteView{freeze_prefix}.subspan(1));
-  if (settings().version() > 1) {
+  if (settings().version() >= cluster_version_baseline) {
     for (const std::uint8_t byte : versioned_snapshot_prefix) writer.u8(byte);
     writer.bytes(written([&](Writer& inside) { settings().encode(inside); }));
   }

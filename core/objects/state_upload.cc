@@ -34,7 +34,7 @@ ImportResult install_upload(std::vector<SharedBytes>& pieces, std::uint64_t size
     return at < pieces.size() ? pieces[at++].view() : ByteView{};
   };
   const auto result = [](bool done) { return done ? ImportResult::Done : ImportResult::Malformed; };
-  if (version == 1) return result(object.restore_parts(next));
+  if (version < cluster_version_baseline) return result(object.restore_parts(next));
   if (auto* managed = dynamic_cast<ManagedObject*>(&object)) {
     return version < cluster_version_waits ? managed->import_parts(next)
                                            : managed->import_sized(next, size);

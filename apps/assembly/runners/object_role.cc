@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "apps/assembly/runners/role_consensus.h"
+#include "apps/service/cluster_versions.h"
 #include "core/api/node_delays.h"
 #include "core/base/overloaded.h"
 #include "core/pool/notes.h"
@@ -221,7 +222,6 @@ void ObjectRole::on_start(const Start& start, Effects& effects) {
 }
 
 void ObjectRole::review_rules() {
-  constexpr std::uint32_t cluster_version_promised_slots = 7;
   if (has_latest_rules_ || rules_version() < cluster_version_promised_slots) return;
   has_latest_rules_ = true;
   if (watch_) watch_->suspect_sooner();

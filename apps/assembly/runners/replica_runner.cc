@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "apps/assembly/runners/runner_notes.h"
+#include "apps/service/cluster_versions.h"
 #include "core/objects/session_object.h"
 
 namespace parley {
@@ -12,7 +13,6 @@ namespace {
 
 /// A role that has more to fire than one step allows takes no input, so it gets several chances.
 constexpr std::uint32_t restored_offers_max = 4;
-constexpr std::uint32_t cluster_version_current_runners = 6;
 
 }  // namespace
 

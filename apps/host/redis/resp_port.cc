@@ -230,7 +230,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
 
   void log_changed_limits() {
     // A backend has no status until it has started.
-    if (!parts_.service.running() || cluster_version() <= cluster_version_waits) return;
+    if (!parts_.service.running() || cluster_version() < cluster_version_node_limits) return;
     const ObjectStatus object = parts_.objects.status(facts_.instance);
     if (object.memory_quota == 0) return;
     const bool is_configured = resp_of(parts_.tables.deployment).memory_quota > 0;
@@ -248,7 +248,8 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
     const ObjectStatus object =
         parts_.objects.status(ask.served == nullptr ? facts_.instance : ask.served->instance);
     // Until then the engine applies this limit, or there is none.
-    if (object.memory_quota == 0 || object.cluster_version <= cluster_version_waits) return of_node;
+    if (object.memory_quota == 0 || object.cluster_version < cluster_version_node_limits)
+      return of_node;
     return std::min(of_node,
                     memory_.upload_size_max(object.memory_quota, object.memory_used.value_or(0)));
   }
@@ -262,7 +263,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
                         ask.served == nullptr ? facts_.instance : ask.served->instance, ask.port,
                         ask.value, memory_.limit);
     } else if (ask.exceeded_reply_limit && ask.parts.empty() && memory_.has_spare_room() &&
-               cluster_version() > cluster_version_waits) {
+               cluster_version() >= cluster_version_node_limits) {
       ask.reply_limit = raised_reply_limit;
     }
   }

@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/service/cluster_versions.h"
 #include "apps/service/handover/methods.h"
 #include "core/api/valkey_compatibility.h"
 

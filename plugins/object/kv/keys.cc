@@ -364,7 +364,8 @@ void Keys::note_change_of_all() {
 void Keys::remove(const Entry& entry) {
   note_change(entry.key());
   const std::uint64_t version = std::max(entry.version(), state_.swap_version_of(database_));
-  if (state_.cluster_version > 1) state_.deletions.add(deletion_hash(entry.key()), version);
+  if (state_.cluster_version >= version_with_quota)
+    state_.deletions.add(deletion_hash(entry.key()), version);
   volatile_hashes() -= volatile_count(entry);
   if (state_.has_collections()) ++state_.version;
   if (type_of(entry) == Type::Stream) signal(entry.key());
@@ -377,7 +378,7 @@ void Keys::clear() {
   moment_.meter.record(state_.pops.entries().size());
   state_.pops.forget_database(database_);
   if (tree().empty()) return;
-  if (state_.cluster_version > 1) state_.deletions = Deletions{state_.version};
+  if (state_.cluster_version >= version_with_quota) state_.deletions = Deletions{state_.version};
   if (state_.has_collections()) ++state_.version;
   if (tree().collections_count() > 0) state_.events.signal_all();
   note_change_of_all();

@@ -324,7 +324,7 @@ std::optional<Bytes> KeyValues::partition(ByteView method) const {
   if (command == nullptr) return std::nullopt;
   // The answer paces reads, so the traces of release 0.2.0 need that release's. Calls are routed by
   // the initial state, which has version 1.
-  if (state_.cluster_version > 1 && state_.cluster_version < version_with_waits) {
+  if (state_.cluster_version >= version_with_quota && state_.cluster_version < version_with_waits) {
     const std::string_view name = only_key_before_version_5(command->words).value_or("");
     return name.empty() ? std::nullopt : std::optional{to_bytes(name)};
   }

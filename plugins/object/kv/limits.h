@@ -8,6 +8,8 @@
 
 namespace parley::kv {
 
+/// From this cluster version on, the store has a quota, and remembers deletions for WATCH.
+inline constexpr std::uint32_t version_with_quota = 2;
 /// From this cluster version on, the store has collections, databases, scripts and the large
 /// limits.
 inline constexpr std::uint32_t version_with_collections = 4;
@@ -53,6 +55,8 @@ inline constexpr std::uint32_t version_with_program_reads = 7;
 inline constexpr std::uint32_t version_with_tracked_shifts = 7;
 /// From this version on, a recorded client stays recorded if its attempt finds the wrong type.
 inline constexpr std::uint32_t version_with_kept_waits = 7;
+/// From this version on, databases can be caches (eviction.h).
+inline constexpr std::uint32_t version_with_eviction = 7;
 
 inline constexpr std::size_t key_size_max = std::size_t{64} << 10;
 inline constexpr std::size_t value_size_max = std::size_t{512} << 10;

@@ -171,7 +171,7 @@ bool watched_key_changed(const Call& call, const Transaction& transaction) {
   std::vector<Deletions::Record> absent;
   for (const auto& [key, version, database] : transaction.watched) {
     const Keys keys = call.keys.in(database);
-    if (version >= 0 || call.state.cluster_version == 1) {
+    if (version >= 0 || call.state.cluster_version < version_with_quota) {
       if (keys.version_of(key) != static_cast<std::uint64_t>(version)) return true;
       continue;
     }

@@ -8,9 +8,6 @@
 
 namespace parley::kv {
 
-/// From this cluster version on, databases can be caches (eviction.h).
-inline constexpr std::uint32_t version_with_eviction = 7;
-
 enum class Setting : std::uint8_t {
   KeyspaceEvents,
   ScriptEffects,
