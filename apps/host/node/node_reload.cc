@@ -2,8 +2,9 @@
 //
 // How one running node prepares and applies a reload, and the routes that request one:
 //
-//   POST /reload        the body is empty, or the digest that the deployment file must have
-//   POST /reload/keys   reads only the key directories again
+//   POST /reload           the body is empty, or the digest that the deployment file must have
+//   POST /reload/keys      reads only the key directories again
+//   POST /reload/compare   changes nothing, and is refused if the file has edits to reload
 //
 // Only the administration socket serves them. The status is 200 or 409. The first line of the
 // answer names the nodes of the process, and the rest says what changed or why it was refused.
@@ -133,15 +134,19 @@ void NodeRuntime::serve_reload(const HttpRequest& request, HttpListener::Respond
     response.allow = "POST";
     return respond(response);
   }
-  respond = AuditedRequest{name(), request}.logging(
-      request.path == "/reload" ? "reload" : "reload keys", std::move(respond));
-  setup_.reload({.keys_only = request.path == "/reload/keys", .expected_hash = request.body},
-                [this, respond = std::move(respond)](const ReloadOutcome& outcome) {
-                  post([respond, outcome] {
-                    respond({.status = outcome.applied ? 200 : 409,
-                             .body = outcome.nodes + '\n' + outcome.message + '\n'});
-                  });
-                });
+  const ReloadRequest asked{.keys_only = request.path == "/reload/keys",
+                            .expected_hash = request.body,
+                            .compare_only = request.path == "/reload/compare"};
+  if (!asked.compare_only) {
+    respond = AuditedRequest{name(), request}.logging(asked.keys_only ? "reload keys" : "reload",
+                                                      std::move(respond));
+  }
+  setup_.reload(asked, [this, respond = std::move(respond)](const ReloadOutcome& outcome) {
+    post([respond, outcome] {
+      respond({.status = outcome.applied ? 200 : 409,
+               .body = outcome.nodes + '\n' + outcome.message + '\n'});
+    });
+  });
 }
 
 }  // namespace parley

@@ -130,7 +130,8 @@ Status NodeRuntime::open_control() {
 
 /// A node needs neither its socket nor the password to replicate, so it starts without them.
 void NodeRuntime::serve_admin(const HttpRequest& request, HttpListener::Respond respond) {
-  if (setup_.reload && (request.path == "/reload" || request.path == "/reload/keys")) {
+  if (setup_.reload && (request.path == "/reload" || request.path == "/reload/keys" ||
+                        request.path == "/reload/compare")) {
     return serve_reload(request, std::move(respond));
   }
   if (control_->revisions() != nullptr && request.path.starts_with("/revision")) {

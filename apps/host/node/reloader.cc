@@ -165,9 +165,16 @@ void Reloader::begin_next() {
   }
   run_on_nodes(std::move(tasks), [this, request, done] {
     if (stopped_) return done(outcome(false, "the node is stopping"));
+    if (request.compare_only) return done(compare_with_file());
     if (request.keys_only) return reload_keys(done);
     reload_file(request, done);
   });
+}
+
+ReloadOutcome Reloader::compare_with_file() const {
+  const Result<RereadDeployment> read = source_.reread();
+  if (!read) return outcome(false, read.error().message);
+  return outcome(!read->has_edits, read->has_edits ? source_.file + " has changed" : "");
 }
 
 void Reloader::reload_keys(Done done) {
@@ -188,7 +195,7 @@ void Reloader::reload_keys(Done done) {
 Result<Reloader::Prepared> Reloader::prepare(const ReloadRequest& request) const {
   Result<RereadDeployment> read = request.adoption ? request.adoption() : source_.reread();
   if (!read) return read.error();
-  if (!request.expected_hash.empty() && request.expected_hash != read->file_hash) {
+  if (!request.expected_hash.empty() && request.expected_hash != read->digests.exact) {
     return Error{ErrorCode::Configuration,
                  "the node runs from " + source_.file +
                      ", whose content differs from the given file; put the changes there"};
@@ -214,7 +221,7 @@ Result<Reloader::Prepared> Reloader::prepare(const ReloadRequest& request) const
     if (Status made = source_.make_keys(next); !made) return made.error();
   }
   const std::vector<std::string> changed = changed_tables(tables_->deployment, next.deployment);
-  Prepared prepared{*tables, "configuration " + read->config_hash + ", "};
+  Prepared prepared{*tables, "configuration " + read->digests.shared + ", "};
   prepared.message += changed.empty()
                           ? "no setting changed; read the keys, certificates and password again"
                           : "changed " + comma_separated(changed);
@@ -229,7 +236,7 @@ Result<Reloader::Prepared> Reloader::prepare(const ReloadRequest& request) const
   for (const auto& [id, node] : nodes_in(next)) {
     const Result<Reload> reload = with_keys(*tables, id);
     if (!reload) return reload.error();
-    auto apply = node->prepare_reload((*tables)->deployment, read->config_hash);
+    auto apply = node->prepare_reload((*tables)->deployment, read->digests.shared);
     if (!apply) return apply.error();
     prepared.reloads[id] = *reload;
     prepared.appliers[id] = std::move(*apply);

@@ -14,6 +14,7 @@
 #include <memory>
 #include <string>
 
+#include "apps/host/node/file_digests.h"
 #include "apps/host/os/event_loop.h"
 #include "core/base/result.h"
 #include "core/kernel/tables.h"
@@ -31,8 +32,7 @@ class RevisionSource;
 struct RereadDeployment {
   Deployment deployment;
   std::unique_ptr<const Catalogue> catalogue;
-  std::string config_hash;
-  std::string file_hash;   ///< What ReloadRequest::expected_hash must equal.
+  FileDigests digests;
   bool has_edits = false;  ///< A restart would change what the nodes run.
 };
 
@@ -50,11 +50,13 @@ struct ReloadSource {
 
 struct ReloadRequest {
   bool keys_only = false;       ///< Read the key directories again, but not the file.
-  std::string expected_hash{};  ///< Refuse a file with another digest. Empty: accept any.
+  std::string expected_hash{};  ///< The file must have this exact digest. Empty: accept any.
   /// Supplies a revision in place of the file, on the host's thread. It may also remove instances
   /// and nodes; a removed node of this process stops.
   std::function<Result<RereadDeployment>()> adoption{};
   bool check_only = false;  ///< `applied` then says whether the nodes could take it.
+  /// Change nothing. `applied` then says whether the nodes already run the settings of their file.
+  bool compare_only = false;
 };
 
 struct ReloadOutcome {
@@ -94,6 +96,7 @@ class Reloader {
   /// The nodes of the process that `tables` has not removed.
   std::map<PrincipalId, NodeRuntime*> nodes_in(const Tables& tables) const;
   void reload_keys(Done done);
+  ReloadOutcome compare_with_file() const;
   Result<Prepared> prepare(const ReloadRequest& request) const;
   void refuse(const Error& error, Done done);
   /// Runs each task on its node's thread, and then `done` on the loop.

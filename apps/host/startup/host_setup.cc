@@ -36,7 +36,7 @@ Result<HostOptions> host_options(RunningDeployment& file, const OpenedDeployment
       .keys = [kept = std::move(tables)](PrincipalId node) { return keys_to_start(*kept, node); },
       .process = {.version = PARLEY_VERSION,
                   .build = PARLEY_TOOLCHAIN,
-                  .config_hash = opened.config_hash},
+                  .config_hash = opened.digests.shared},
       .make_client_port = resp::make_resp_port,
       .reload = {.file = file.path().string(), .reread = [&file] { return file.reread(); }}};
   file.on_applied(options.tables);

@@ -175,9 +175,7 @@ std::string review_settings(const DeploymentReading& reading, const Catalogue& c
 }
 
 OpenedDeployment observed_deployment(Deployment deployment) {
-  return {.catalogue = std::make_unique<const Catalogue>(),
-          .deployment = std::move(deployment),
-          .config_hash = {}};
+  return {.catalogue = std::make_unique<const Catalogue>(), .deployment = std::move(deployment)};
 }
 
 }  // namespace
@@ -237,15 +235,16 @@ DeploymentReading read_without_secrets(const std::filesystem::path& file,
   return read_deployment(file, schemas_of(scan), options);
 }
 
-std::string file_hash_of(const std::string& text) {
-  const Digest digest = sha256(view_of(revision::without_base(text)));
-  return to_hex(ByteView{digest.bytes}.first(8));
-}
-
-std::string config_hash_of(const std::string& text) {
+FileDigests digests_of_file(const std::string& text) {
+  const auto hash_of = [](const std::string& content) {
+    const Digest digest = sha256(view_of(revision::without_base(content)));
+    return to_hex(ByteView{digest.bytes}.first(8));
+  };
   const bool differs_by_host = text.find(host_directories_comment) != std::string::npos;
   const std::string common = revision::without_founding(text);
-  return file_hash_of(differs_by_host ? shared_content_of(common) : common);
+  return {.shared = hash_of(differs_by_host ? shared_content_of(common) : common),
+          .exact = hash_of(text),
+          .omits_host_paths = differs_by_host};
 }
 
 int exit_code_of(const DeploymentReading& reading) {
@@ -329,8 +328,7 @@ std::variant<OpenedDeployment, int> open_deployment(const std::filesystem::path&
   return OpenedDeployment{
       .catalogue = std::make_unique<const Catalogue>(std::move(plugins.catalogue)),
       .deployment = *std::move(reading.deployment),
-      .config_hash = config_hash_of(reading.sources.front().text),
-      .file_hash = file_hash_of(reading.sources.front().text),
+      .digests = digests_of_file(reading.sources.front().text),
       .exploration = options.exploration,
       .backend_sources = std::move(backend_sources),
       .with_stand_ins = std::move(*stand_ins),

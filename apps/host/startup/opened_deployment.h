@@ -15,6 +15,7 @@
 
 #include "apps/host/deployment/application_objects.h"
 #include "apps/host/deployment/read_deployment.h"
+#include "apps/host/node/file_digests.h"
 #include "apps/text/diagnostics.h"
 #include "core/kernel/catalogue.h"
 #include "core/kernel/tables.h"
@@ -74,16 +75,12 @@ DeploymentReading read_without_secrets(const std::filesystem::path& file,
 /// What a file with errors makes a command exit with. Precondition: it has some.
 int exit_code_of(const DeploymentReading& reading);
 
-/// It ignores `founding`, and the comment that names the file's base revision.
-std::string config_hash_of(const std::string& text);
-/// The same, but it always covers `founding` and the paths of this host.
-std::string file_hash_of(const std::string& text);
+FileDigests digests_of_file(const std::string& text);
 
 struct OpenedDeployment {
   std::unique_ptr<const Catalogue> catalogue;  ///< Outlives whatever is made of it.
   Deployment deployment;
-  std::string config_hash;  ///< Of the file's text.
-  std::string file_hash{};
+  FileDigests digests{};
   bool exploration = false;  ///< As it was asked for.
   /// The .mommie sources of the objects' backends that were compiled from one, by plugin name.
   std::map<std::string, std::string> backend_sources{};

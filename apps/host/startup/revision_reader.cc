@@ -84,7 +84,6 @@ Result<OpenedDeployment> RevisionReader::open(const revision::Revision& revision
   if (!composed) return composed.error();
   return OpenedDeployment{.catalogue = std::make_unique<const Catalogue>(*composed->catalogue),
                           .deployment = std::move(composed->deployment),
-                          .config_hash = {},
                           .backend_sources = backend_sources_,
                           .plugins = std::move(composed->plugins)};
 }
@@ -146,10 +145,7 @@ Result<OpenedDeployment> open_stored(const std::filesystem::path& file,
                        {.directories = directories, .numbering = &numbering, .observes = true});
   }
   Result<OpenedDeployment> applied = reader.open(stored);
-  if (applied) {
-    applied->config_hash = own.config_hash;
-    applied->file_hash = own.file_hash;
-  }
+  if (applied) applied->digests = own.digests;
   if (!applied || own.with_stand_ins == nullptr) return applied;
   auto with_stand_ins = std::make_unique<Catalogue>(*applied->catalogue);
   with_stand_ins->add(*own.with_stand_ins->find(PARLEY_KIND_OBJECT, application_type));

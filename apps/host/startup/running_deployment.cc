@@ -65,7 +65,7 @@ Status check_base(const revision::ApplyRequest& request, const Revision& current
 Result<RereadDeployment> as_reread(Result<OpenedDeployment> opened) {
   if (!opened) return opened.error();
   return RereadDeployment{std::move(opened->deployment), std::move(opened->catalogue),
-                          std::move(opened->config_hash), std::move(opened->file_hash)};
+                          std::move(opened->digests)};
 }
 
 PrincipalSet nodes_in(const Revision& revision, const std::vector<FilePath>& directories) {
@@ -332,9 +332,7 @@ Result<OpenedDeployment> RunningDeployment::open_version(Version& version, bool 
   // Nodes that run the same settings report the same hash, although their files may be outdated.
   const bool runs_applied =
       revision.is_first() ? follows_file_ : runs_applied_settings(version.settings, revision);
-  const std::string text = runs_applied ? applied_text_of(revision) : version.file_text;
-  opened->config_hash = config_hash_of(text);
-  opened->file_hash = file_hash_of(text);
+  opened->digests = digests_of_file(runs_applied ? applied_text_of(revision) : version.file_text);
   return opened;
 }
 
@@ -373,10 +371,7 @@ Result<RereadDeployment> RunningDeployment::reread() {
   Result<RereadDeployment> read = as_reread(runs_file ? std::move(*own) : open_version(offered_));
   if (!read) return read;
   if (Status kept = plugins_.keep(offered_.builds); !kept) return kept.error();
-  if (!follows_file_) {
-    read->config_hash = config_hash_of(text);
-    read->file_hash = file_hash_of(text);
-  }
+  if (!follows_file_) read->digests = digests_of_file(text);
   read->has_edits = offered_.settings.values != running_.settings.values ||
                     (runs_file && text != running_.file_text);
   return read;

@@ -29,7 +29,7 @@ HttpResponse waiting_page(const std::string& path, const OpenedDeployment& own,
   dashboard::ClusterStatus status{.deployment = own.deployment.name,
                                   .nodes_total = own.deployment.principals.size()};
   status.nodes.push_back(dashboard::answered_with({.version = PARLEY_VERSION,
-                                                   .config_hash = own.config_hash,
+                                                   .config_hash = own.digests.shared,
                                                    .unready_because = reason,
                                                    .conditions = {condition}}));
   status.nodes.back().name = node;

@@ -165,12 +165,17 @@ class KeyRotation {
     return {};
   }
 
+  bool runs_file(PrincipalId node, const std::string& metrics) const {
+    const FileDigests& digests = opened_.digests;
+    return has_sample(metrics, "parley_config_hash_info", {metric_label("hash", digests.shared)}) &&
+           !(digests.omits_host_paths && has_edits_to_reload(deployment(), node));
+  }
+
   /// The reload of a rotation must not carry other changes, for which it could be refused.
   Status check_file_is_active() const {
     for (const PrincipalId node : here_) {
       const Result<std::string> metrics = metrics_of(node);
-      const std::string hash = metric_label("hash", opened_.config_hash);
-      if (!metrics || has_sample(*metrics, "parley_config_hash_info", {hash})) continue;
+      if (!metrics || runs_file(node, *metrics)) continue;
       // The node has switched already, and this is another copy of its file.
       if (request_.step == RotationStep::Switch &&
           seals_with_epoch(*metrics, deployment().key_epoch + 1)) {

@@ -71,13 +71,20 @@ void reload_keys_of(const Deployment& deployment, const std::vector<PrincipalId>
   for (const PrincipalId node : nodes) post_reload(deployment, node, "/reload/keys", "");
 }
 
+bool has_edits_to_reload(const Deployment& deployment, PrincipalId node) {
+  const NodeAnswer answer = post_reload(deployment, node, "/reload/compare", "");
+  // A process that lacks the route refuses too, but names no nodes.
+  return answer.kind == NodeAnswer::Kind::Refused && !answer.nodes.empty();
+}
+
 ReloadTally reload_nodes(const OpenedDeployment& opened, const std::vector<PrincipalId>& nodes) {
   ReloadTally tally;
   std::map<std::string, NodeAnswer> answers;  // A process reloads once for all of its nodes.
   for (const PrincipalId node : nodes) {
     const std::string& name = opened.deployment.principals[node.value].name;
     if (!answers.contains(name)) {
-      const NodeAnswer answer = post_reload(opened.deployment, node, "/reload", opened.file_hash);
+      const NodeAnswer answer =
+          post_reload(opened.deployment, node, "/reload", opened.digests.exact);
       std::istringstream names{name + ' ' + answer.nodes};
       for (std::string each; names >> each;) answers.emplace(each, answer);
     }

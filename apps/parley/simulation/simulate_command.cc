@@ -211,7 +211,7 @@ std::string campaign_fingerprint(SimulateRequest request, const OpenedDeployment
                                  const Tables& tables) {
   request.directories.clear();
   std::string facts =
-      fmt::format("{} {} {}{}\n{}", PARLEY_VERSION, opened.config_hash, request.digest,
+      fmt::format("{} {} {}{}\n{}", PARLEY_VERSION, opened.digests.shared, request.digest,
                   options_of(request), read_file(request.file).value_or(""));
   for (const std::string& file : request.reloads) facts += read_file(file).value_or("");
   for (const std::string& file : request.applies) facts += read_file(file).value_or("");
