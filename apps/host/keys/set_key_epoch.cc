@@ -7,6 +7,12 @@
 
 namespace parley {
 
+std::uint64_t key_epoch_in(const std::string& text) {
+  const TomlEditor editor{text};
+  const TomlValue* const epoch = editor.find({"keys", "epoch"});
+  return epoch == nullptr || epoch->integer < 1 ? 1 : static_cast<std::uint64_t>(epoch->integer);
+}
+
 std::optional<std::string> with_key_epoch(std::string text, std::uint64_t epoch) {
   TomlEditor editor{std::move(text)};
   editor.set({"keys", "epoch"}, std::to_string(epoch));

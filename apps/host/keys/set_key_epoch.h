@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Changes `[keys] epoch` in a deployment file, and keeps the rest of the file as it is.
+// Reads and changes `[keys] epoch` in a deployment file, and keeps the rest of the file as it is.
 #pragma once
 
 #include <cstdint>
@@ -11,6 +11,9 @@
 #include "core/base/result.h"
 
 namespace parley {
+
+/// The default if the text has none.
+std::uint64_t key_epoch_in(const std::string& text);
 
 /// nullopt: the text is not TOML, or is written in a form that cannot be edited safely.
 std::optional<std::string> with_key_epoch(std::string text, std::uint64_t epoch);

@@ -16,7 +16,6 @@
 #include "apps/host/startup/local_nodes.h"
 #include "apps/host/startup/pinned_builds.h"
 #include "apps/parley/server/change_client.h"
-#include "apps/parley/server/config_revisions.h"
 #include "apps/parley/verbs/verb.h"
 #include "apps/text/json_writer.h"
 #include "apps/text/units.h"

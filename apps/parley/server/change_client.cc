@@ -3,6 +3,7 @@
 
 #include <fmt/core.h>
 
+#include <charconv>
 #include <thread>
 
 #include "apps/control/revision/running_change.h"
@@ -17,12 +18,17 @@ namespace {
 
 using revision::ChangeView;
 
+Result<HttpAnswer> ask_at_socket(const std::filesystem::path& socket, const HttpQuestion& question,
+                                 Duration patience) {
+  const Result<int> fd = connect_admin_socket(socket);
+  if (!fd) return Error{ErrorCode::Unavailable, fd.error().message};
+  return ask_http_over(*fd, socket.string(), question, patience);
+}
+
 template <class Answer = ChangeView>
 Result<Answer> ask_for_change(const std::filesystem::path& socket, const HttpQuestion& question,
                               Duration patience) {
-  const Result<int> fd = connect_admin_socket(socket);
-  if (!fd) return Error{ErrorCode::Unavailable, fd.error().message};
-  const Result<HttpAnswer> answer = ask_http_over(*fd, socket.string(), question, patience);
+  const Result<HttpAnswer> answer = ask_at_socket(socket, question, patience);
   if (!answer) return Error{ErrorCode::Unavailable, answer.error().message};
   if (answer->status == 409) return Error{ErrorCode::Configuration, answer->body};
   if (answer->status == 503) return Error{ErrorCode::Unavailable, answer->body};
@@ -75,7 +81,8 @@ Result<ChangeView> ChangeClient::request(std::string_view action, std::string_vi
   for (int attempts_left = 2;;) {
     Result<ChangeView> answer = post(path);
     if (answer || answer.error().code != ErrorCode::Unavailable) return answer;
-    // A node also proposes changes by itself, such as a renewal after a loss.
+    // A node also proposes changes by itself, such as a renewal after a loss. Only the text of
+    // that refusal tells it from others with status 503, so the text is part of the protocol.
     const bool waits = answer.error().message == revision::is_proposing_message &&
                        std::chrono::steady_clock::now() < patient_until;
     if (waits) std::this_thread::sleep_for(100ms);
@@ -107,6 +114,20 @@ Result<std::vector<revision::PastRevision>> ChangeClient::history() {
     return Error{ErrorCode::Configuration, "the node runs another release; upgrade it first"};
   return ask_for_change<std::vector<revision::PastRevision>>(
       sockets_.front(), {.method = "GET", .path = "/revision/history"}, 60s);
+}
+
+Result<std::uint64_t> ChangeClient::key_epoch() const {
+  constexpr std::string_view sample = "\nparley_key_epoch ";
+  const Result<HttpAnswer> answer =
+      ask_at_socket(sockets_.front(), {.method = "GET", .path = "/metrics"}, 60s);
+  if (!answer) return Error{ErrorCode::Unavailable, answer.error().message};
+  const std::string& metrics = answer->body;
+  std::uint64_t epoch = 0;
+  if (const std::size_t at = metrics.find(sample); at != std::string::npos)
+    std::from_chars(metrics.data() + at + sample.size(), metrics.data() + metrics.size(), epoch);
+  if (epoch > 0) return epoch;
+  return Error{ErrorCode::Unavailable,
+               sockets_.front().string() + ": the node reports no key epoch; repeat the command"};
 }
 
 Result<ChangeView> ChangeClient::follow(ChangeView change, Duration timeout) {

@@ -25,6 +25,8 @@ class ChangeClient {
   Result<recover::RecoveryView> recovery(std::string_view action, std::string_view body = {});
   /// The oldest is first, and the current one is last.
   Result<std::vector<revision::PastRevision>> history();
+  /// The key epoch that the node seals with. Call `current` or `history` first, which find a node.
+  Result<std::uint64_t> key_epoch() const;
   /// Prints the progress on stderr until the change has settled, another has replaced it, or the
   /// time is over. A `timeout` of 0 is none.
   Result<revision::ChangeView> follow(revision::ChangeView change, Duration timeout);

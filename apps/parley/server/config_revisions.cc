@@ -28,12 +28,6 @@ struct RevisionOptions {
   bool json = false;
 };
 
-Result<std::vector<revision::PastRevision>> history_of_cluster(const RevisionOptions& options) {
-  Result<ChangeClient> client = change_client_for(options.deployment, options.node);
-  if (!client) return client.error();
-  return client->history();
-}
-
 /// Any file that has other content is kept as FILE.old, so that no edit is lost.
 Status write_fetched_file(const std::filesystem::path& file, const std::string& text) {
   std::error_code error;
@@ -55,7 +49,8 @@ Status write_fetched_file(const std::filesystem::path& file, const std::string& 
 }
 
 int get_revision(const RevisionOptions& options) {
-  const auto history = history_of_cluster(options);
+  Result<ChangeClient> client = change_client_for(options.deployment, options.node);
+  const auto history = client ? client->history() : client.error();
   if (!history) return fail(history.error());
   const std::uint64_t current = history->back().number;
   const auto found = find_revision(*history, options.number.value_or(current));
@@ -66,8 +61,11 @@ int get_revision(const RevisionOptions& options) {
   const Result<std::string> adapted = revision::with_local_paths(files.text, *local);
   if (!adapted) return fail(adapted.error());
   // A key rotation makes no revision, and a node refuses a file with a retired epoch.
-  const std::uint64_t epoch = std::max(
-      key_epoch_in(*local), key_epoch_in(revision::files_of(history->back().content).text));
+  const Result<std::uint64_t> running = client->key_epoch();
+  if (!running) return fail(running.error());
+  const std::uint64_t epoch =
+      std::max({*running, key_epoch_in(*local),
+                key_epoch_in(revision::files_of(history->back().content).text)});
   const std::optional<std::string> rotated =
       epoch > key_epoch_in(*adapted) ? with_key_epoch(*adapted, epoch) : *adapted;
   if (!rotated) return fail(exit_code::configuration, "cannot set [keys] epoch in that revision");
@@ -101,7 +99,8 @@ int get_revision(const RevisionOptions& options) {
 }
 
 int list_revisions(const RevisionOptions& options) {
-  const auto history = history_of_cluster(options);
+  Result<ChangeClient> client = change_client_for(options.deployment, options.node);
+  const auto history = client ? client->history() : client.error();
   if (!history) return fail(history.error(), options.json);
   JsonWriter out;
   out.begin_array();
@@ -126,12 +125,6 @@ int list_revisions(const RevisionOptions& options) {
 }
 
 }  // namespace
-
-std::uint64_t key_epoch_in(const std::string& text) {
-  const TomlEditor editor{text};
-  const TomlValue* const epoch = editor.find({"keys", "epoch"});
-  return epoch == nullptr || epoch->integer < 1 ? 1 : static_cast<std::uint64_t>(epoch->integer);
-}
 
 void add_config_revisions(CLI::App& config, Action& action) {
   const auto options = std::make_shared<RevisionOptions>();

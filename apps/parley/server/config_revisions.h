@@ -7,9 +7,6 @@
 
 namespace parley::verbs {
 
-/// `[keys] epoch` of a deployment file's text, or its default.
-std::uint64_t key_epoch_in(const std::string& text);
-
 void add_config_revisions(CLI::App& config, Action& action);
 
 }  // namespace parley::verbs
