@@ -55,6 +55,7 @@ class GrowCommand {
       if (plan_.leaves_loopback || has_data_here(before.deployment, node.name))
         nodes_here_.insert(node.name);
     }
+    if (Status read = inherit_data_dir(before.deployment); !read) return fail(read.error());
     if (data_dir_of_new_hosts()) add_directories_comment();
     const std::filesystem::path password = folder_ / starter_password_file;
     std::error_code ignored;
@@ -123,9 +124,22 @@ class GrowCommand {
     return exit_code::ok;
   }
 
+  /// Without --data-dir, new hosts keep their data where the host that was added last does.
+  Status inherit_data_dir(const Deployment& deployment) {
+    if (!options_.data_dir.empty()) return {};
+    for (PrincipalId node{0}; node.value < deployment.principals.size(); ++node.value) {
+      if (deployment.principals[node.value].removed) continue;
+      const Result<std::optional<std::string>> recorded = recorded_host_data_dir(deployment, node);
+      if (!recorded) return recorded.error();
+      inherited_data_dir_ = recorded->value_or(inherited_data_dir_);
+    }
+    return {};
+  }
+
   /// The service may write only to its own directory, and not beside its deployment file.
   std::optional<std::string> data_dir_of_new_hosts() const {
     if (!options_.data_dir.empty()) return options_.data_dir;
+    if (!inherited_data_dir_.empty()) return inherited_data_dir_;
     const TomlEditor editor{plan_.toml};
     const TomlValue* const own = editor.find({"deployment", "data_dir"});
     const bool suits_only_this_machine =
@@ -177,6 +191,8 @@ class GrowCommand {
                file_.string());
     for (const StarterNode& node : plan_.added)
       fmt::print("  {} on {} is a member of {}.\n", node.name, node.host, plan_.object);
+    if (!inherited_data_dir_.empty())
+      fmt::print("  New hosts keep their data in {}, as earlier ones do.\n", inherited_data_dir_);
     if (!plan_.leaves_loopback) return;
     for (const StarterNode& node : plan_.earlier)
       fmt::print("  {} is at {}, and listens on all interfaces.\n", node.name, node.host);
@@ -252,6 +268,7 @@ class GrowCommand {
   std::filesystem::path file_;
   std::filesystem::path folder_;
   GrownDeployment plan_;
+  std::string inherited_data_dir_;
   std::set<std::string> nodes_here_;  ///< The earlier nodes that use this file and these keys.
   std::set<std::string> unbundled_;   ///< Sources and plugins that new hosts need too.
 };
@@ -275,8 +292,8 @@ void add_grow(CLI::App& app, Action& action) {
       ->delimiter(',')
       ->allow_extra_args(false);
   verb->add_option("--data-dir", options->data_dir,
-                   "Data directory of the new hosts (default: as in the file, or /var/lib/parley "
-                   "for a store of `parley start`)");
+                   "Data directory of the new hosts (default: as for the host that was added last, "
+                   "else as in the file, or /var/lib/parley for a store of `parley start`)");
   add_directories(*verb, options->directories);
   verb->callback(
       [&action, options] { action = [options] { return GrowCommand{*options}.run(); }; });

@@ -27,15 +27,12 @@ std::filesystem::path data_dir_record(const Deployment& deployment, PrincipalId 
 
 Result<std::string> text_for_host(const Deployment& deployment, const std::filesystem::path& file,
                                   const std::string& text, PrincipalId node) {
-  const std::filesystem::path record = data_dir_record(deployment, node);
-  if (std::error_code error; !std::filesystem::exists(record, error) && !error) return text;
-  const Result<std::string> line = read_text_file(record, PATH_MAX);
-  if (!line) return Error{ErrorCode::Io, record.string() + ": " + line.error().message};
-  const std::string data_dir = line->substr(0, line->find_last_not_of("\r\n") + 1);
-  if (data_dir.empty() || line->size() > PATH_MAX || data_dir.find('\n') != std::string::npos)
-    return Error{ErrorCode::Configuration, record.string() + ": expected one line with a path"};
+  const Result<std::optional<std::string>> recorded = recorded_host_data_dir(deployment, node);
+  if (!recorded) return recorded.error();
+  const std::optional<std::string>& data_dir = *recorded;
+  if (!data_dir) return text;
   TomlEditor editor{text};
-  editor.set({"deployment", "data_dir"}, json_quoted(data_dir));
+  editor.set({"deployment", "data_dir"}, json_quoted(*data_dir));
   // By default the keys are in the data directory, but the bundle keeps them beside the file.
   editor.set({"keys", "directory"}, json_quoted(relative_key_directory(deployment, file)));
   return editor.result();
@@ -69,6 +66,19 @@ Status record_host_data_dir(const Deployment& deployment, PrincipalId node,
     if (error) return Error{ErrorCode::Io, folder.string() + ": " + error.message()};
   }
   return write_private_file(record, *data_dir + '\n');
+}
+
+Result<std::optional<std::string>> recorded_host_data_dir(const Deployment& deployment,
+                                                          PrincipalId node) {
+  const std::filesystem::path record = data_dir_record(deployment, node);
+  if (std::error_code error; !std::filesystem::exists(record, error) && !error)
+    return std::optional<std::string>{};
+  const Result<std::string> line = read_text_file(record, PATH_MAX);
+  if (!line) return Error{ErrorCode::Io, record.string() + ": " + line.error().message};
+  const std::string data_dir = line->substr(0, line->find_last_not_of("\r\n") + 1);
+  if (data_dir.empty() || line->size() > PATH_MAX || data_dir.find('\n') != std::string::npos)
+    return Error{ErrorCode::Configuration, record.string() + ": expected one line with a path"};
+  return std::optional{data_dir};
 }
 
 std::string relative_key_directory(const Deployment& deployment,

@@ -18,6 +18,10 @@ namespace parley {
 Status record_host_data_dir(const Deployment& deployment, PrincipalId node,
                             const std::optional<std::string>& data_dir);
 
+/// Nullopt: the node uses the `data_dir` of the deployment file.
+Result<std::optional<std::string>> recorded_host_data_dir(const Deployment& deployment,
+                                                          PrincipalId node);
+
 /// The path from the folder of the deployment file `file` to its key directory.
 std::string relative_key_directory(const Deployment& deployment, const std::filesystem::path& file);
 
