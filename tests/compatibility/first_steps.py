@@ -118,6 +118,18 @@ class FirstStepsTest(unittest.TestCase):
             assert file is not None
             self.assertIn(b'\nmode = "standalone"\n', file.read())
 
+    def test_a_later_growth_keeps_the_data_directory_of_the_last(self) -> None:
+        self.parley("init", ".", "--hosts", "db1,db2,db3")
+        for number, given, expected in ((4, "/a", "/a"), (5, "", "/a"), (6, "/b", "/b"),
+                                        (7, "", "/b")):
+            options = ["--data-dir", given] if given else []
+            grown = self.parley("grow", "--hosts", f"db{number}", *options)
+            self.assertEqual(f"keep their data in {expected}" in grown, not given)
+            with tarfile.open(self.folder / f"bundles/r{number}.tar") as bundle:
+                file = bundle.extractfile("parley.toml")
+                assert file is not None
+                self.assertIn(f'\ndata_dir = "{expected}"', file.read().decode())
+
     def test_a_store_is_not_founded_beside_the_data_of_an_unlisted_node(self) -> None:
         self.start()
         self.stop()
@@ -218,6 +230,8 @@ class FirstStepsTest(unittest.TestCase):
         self.file.write_text(text.replace("\n[resp]\n", "\n[resp]\nclients_max = 99\n"))
         self.parley("apply")
         self.parley("keys", "rotate")
+        (self.folder / "stale.toml").write_text(text)
+        self.assertIn("\nepoch = 2\n", self.parley("config", "get", "stale.toml"))
         self.parley("apply", "--revision", "0")
         self.parley("config", "get", "--output", "parley.toml")
         self.assertIn("\nepoch = 2\n", self.file.read_text())
@@ -225,10 +239,21 @@ class FirstStepsTest(unittest.TestCase):
         rotated = self.file.read_text()
         self.file.write_text(rotated.replace("\n[resp]\n", "\n[resp]\nclients_max = 98\n"))
         self.parley("apply")
-        (self.folder / "stale.toml").write_text(text)
         fetched = self.parley("config", "get", "stale.toml", "--revision", "0")
         self.assertIn("\nepoch = 2\n", fetched)
         self.assertIn("kept the later key epoch 2", fetched)
+
+    def test_a_key_rotation_activates_no_edited_path_of_a_grown_store(self) -> None:
+        self.start("--nodes", "3")
+        text = self.file.read_text() + "\n# parley: directories differ by host\n"
+        self.file.write_text(text)
+        self.parley("reload")
+        self.parley("apply")
+        self.file.write_text(re.sub(r'(\[keys\]\ndirectory = ".*)"', r'\1/."', text))
+        self.assertIn("first run: parley reload", self.parley("keys", "rotate", status=78))
+        self.assertNotIn("epoch = 2", self.file.read_text())
+        self.parley("reload")
+        self.parley("keys", "rotate")
 
     def test_only_the_files_of_a_new_cluster_found_it(self) -> None:
         self.assertIn("no password", self.parley("init", ".", "--hosts", f"{HOST},{HOST},{HOST}"))
