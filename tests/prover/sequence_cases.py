@@ -98,7 +98,8 @@ CLAIMS = [
     "SUM([i IN 0 .. LEN(q) - 1 -> q[i] + 1]) >= TOTAL(q)", "SUM([i IN KEYS(m) -> 1]) <= 1",
     "SUM([v IN {q[i] : i IN 0 .. LEN(q) - 1} -> v]) == TOTAL(q)", "CARD({q, @}) == 1",
 ]
-SEQUENCES = ["q", "q", "r", "PART(q, 0, 1)", "PART(q, 1, 9)", "APPEND(q, 1)", "r + q", "<<>>"]
+SEQUENCES = ["q", "q", "r", "PART(q, 0, 1)", "PART(q, 1, 9)", "APPEND(q, 1)", "r + q",
+             "PART(<<>>, 0, 0)"]  # A bare <<>> has no type in some of the claims.
 
 
 def as_method(number: int, guard: str, body: str) -> str:

@@ -70,7 +70,7 @@ class SequenceTest(unittest.TestCase):
             suffix, text = cases.random_program(seed)
             name = "random" + suffix
             checked = check(self.write(name, text))
-            self.assertIn(checked.returncode, (0, 1), text + checked.stdout + checked.stderr)
+            self.assertIn(checked.returncode, (0, 1, 3), text + checked.stdout + checked.stderr)
             pair = checked.returncode, verdict(name, text)
             self.assertNotEqual(pair, (1, 0), text)
             outcomes[pair] += 1
@@ -81,6 +81,9 @@ class SequenceTest(unittest.TestCase):
         print(f"random programs, by the exit codes of check and prove: {dict(outcomes)}")
         print(f"planted faults, by the first program that caught them: {caught}")
         self.assertTrue(outcomes[0, 0] and outcomes[1, 1] and caught)
+        # A search that reaches its limit of states can refute nothing, so that must be rare.
+        undecided = sum(count for (status, _), count in outcomes.items() if status == 3)
+        self.assertLessEqual(undecided, CAMPAIGN // 20)
         if CAMPAIGN >= 100:
             self.assertEqual(set(caught), set(cases.PLANTED_FAULTS))
 
