@@ -17,13 +17,17 @@ void CallRouter::submit(const std::weak_ptr<CallBatcher::Caller>& caller, Ask as
       });
     });
   }
+  // A command gets the higher limit when it is repeated. A call by name gets it at once, because
+  // its id would keep a refusal as the result.
+  const bool takes_large_reply =
+      ask.served == nullptr ? ask.exceeded_reply_limit : ask.reply_limit > 0;
   if (ask.reply_limit > 0 && !takes_reply_limit(ask)) ask.reply_limit = 0;
   if (!ask.parts.empty()) return submit_parts(caller, std::move(ask));
   // A backend that is partitioned by key would refuse every batch.
   if (ask.batchable > 0 && !batches_) batches_ = service_.has_single_log(facts_.instance);
   if (ask.batchable > 0 && batches_) return batcher_.add(caller, std::move(ask));
   batcher_.flush();
-  submit_alone(caller, std::move(ask));
+  submit_alone(caller, std::move(ask), takes_large_reply);
 }
 
 void CallRouter::before_flush() {
@@ -42,13 +46,17 @@ bool CallRouter::takes_reply_limit(const Ask& ask) {
          service_.cluster_version(facts_.instance) >= with_command_->since;
 }
 
-void CallRouter::submit_alone(const std::weak_ptr<CallBatcher::Caller>& caller, Ask ask) {
-  ServiceRequest request{.instance = ask.served == nullptr ? facts_.instance : ask.served->instance,
-                         .port = ask.port,
-                         .timeout = timeout_for(facts_.request_timeout, ask.value.size()),
-                         .cluster_version = ask.cluster_version,
-                         .caller = caller,
-                         .is_awaited = [caller] { return CallBatcher::is_connected(caller); }};
+void CallRouter::submit_alone(const std::weak_ptr<CallBatcher::Caller>& caller, Ask ask,
+                              bool takes_large_reply) {
+  ServiceRequest request{
+      .instance = ask.served == nullptr ? facts_.instance : ask.served->instance,
+      .port = ask.port,
+      .timeout = timeout_for(facts_.request_timeout, ask.value.size()),
+      .cluster_version = ask.cluster_version,
+      .caller = caller,
+      .is_awaited = [caller] { return CallBatcher::is_connected(caller); },
+      .buffering = ask.scalar_replies ? PortBuffering::Request : PortBuffering::RequestAndValues,
+      .takes_large_reply = takes_large_reply};
   request.value = ask.reply_limit > 0 ? with_reply_limit(ask.value, ask.reply_limit, ++last_seed_)
                                       : std::exchange(ask.value, {});
   service_.submit(std::move(request), [this, caller, kept = std::move(ask),
@@ -105,7 +113,8 @@ void CallRouter::call(Bytes value, std::size_t reply_limit, std::function<bool()
                    .value = std::move(value),
                    .timeout = facts_.request_timeout,
                    .returns_deferral = true,
-                   .is_awaited = std::move(is_awaited)},
+                   .is_awaited = std::move(is_awaited),
+                   .buffering = PortBuffering::RequestAndValues},
                   std::move(done));
 }
 

@@ -52,7 +52,8 @@ class CallRouter final : private CallBatcher::Host {
   void before_flush() override;
 
   bool takes_reply_limit(const Ask& ask);
-  void submit_alone(const std::weak_ptr<CallBatcher::Caller>& caller, Ask ask);
+  void submit_alone(const std::weak_ptr<CallBatcher::Caller>& caller, Ask ask,
+                    bool takes_large_reply);
   void submit_parts(const std::weak_ptr<CallBatcher::Caller>& caller, Ask ask);
 
   ObjectService& service_;

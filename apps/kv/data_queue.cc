@@ -9,6 +9,7 @@
 #include "apps/kv/pop_ticket.h"
 #include "apps/service/disk/space_gate.h"
 #include "apps/service/reply_size.h"
+#include "core/objects/large_values.h"
 
 namespace parley::resp {
 namespace {
@@ -233,6 +234,8 @@ bool DataQueue::only_reads(ByteView start, ByteView rest) const {
     all_read = all_read && info != nullptr && info->reads;
   }
   if (all_read) return true;
+  // The object would call it a read, although the service may shorten it so that it is applied.
+  if (start.size() + rest.size() > large_method_size_max) return false;
   Bytes method = to_bytes(start);
   Writer{method}.raw(rest);
   return facts_.object.reads_only(method);

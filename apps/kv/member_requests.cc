@@ -8,7 +8,6 @@
 #include "apps/kv/command_words.h"
 #include "apps/kv/remote_file.h"
 #include "apps/kv/replica_queries.h"
-#include "apps/service/known_version.h"
 #include "apps/service/resp_settings.h"
 #include "apps/service/transfer/branch_call.h"
 
@@ -38,7 +37,7 @@ bool may_have_earlier_members(ObjectService& service, InstanceId object) {
     if (store == nullptr) return false;
     object = service.serving(store->id);
   }
-  return is_version_known_below(service, object, cluster_version_member_requests);
+  return service.is_version_known_below(object, cluster_version_member_requests);
 }
 
 }  // namespace

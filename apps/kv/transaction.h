@@ -43,16 +43,9 @@ class Transaction {
   bool spoiled() const { return spoiled_ || watch_failed_; }
   /// A key that the client relies on is not watched, so the next EXEC must not run.
   void fail_watch() { watch_failed_ = true; }
-  /// False, and no effect: there is no room.
-  bool queue(Words words, bool own, Words query, std::uint32_t database) {
-    // In the method a command also has its count, and outside database 0 PARLEY.DB and a number.
-    const std::size_t words_count =
-        words_count_ + words.size() + query.size() + (database == 0 ? 1 : 3);
-    if (words_count > words_max || !takes(size_of(words) + size_of(query))) return false;
-    words_count_ = words_count;
-    items_.push_back({std::move(words), own, std::move(query)});
-    return true;
-  }
+  /// False: there is no room. The senders that the audit log adds to commands never cause that,
+  /// because the transaction goes on without them when it needs their room.
+  bool queue(Words words, bool own, Words query, std::uint32_t database);
 
   /// Effect: remembers the version of a key; the first one counts. False: no room.
   bool watch(std::string key, std::string version, std::uint32_t database) {
@@ -88,6 +81,7 @@ class Transaction {
     for (const std::string& word : words) size += word.size() + sizeof(word);
     return size;
   }
+  void drop_senders();
   bool takes(std::size_t size) {
     if (size > bytes_max_ - bytes_) return false;
     bytes_ += size;
@@ -97,6 +91,7 @@ class Transaction {
   std::size_t bytes_max_;
   std::size_t bytes_ = 0;
   std::size_t words_count_ = 0;
+  bool names_senders_ = true;
   bool open_ = false;
   bool spoiled_ = false;
   bool watch_failed_ = false;

@@ -1,34 +1,35 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/service/adapted_commands.h"
 
-#include "apps/service/encoded_call.h"
 #include "core/api/versioned_object.h"
 
 namespace parley {
 
-std::optional<ByteView> invoked_command(const resp::CallTarget& target, ByteView method) {
-  const Bytes prefix = target.invoked_method({});
-  if (!text_of(method).starts_with(text_of(prefix))) return std::nullopt;
-  method = method.subspan(prefix.size());
-  return decode_command_view(method) ? std::optional{method} : std::nullopt;
-}
-
-std::optional<Bytes> adapted_command(ObjectService& service, InstanceId object, ByteView command) {
-  const std::uint32_t version = service.cluster_version(object);
-  if (version >= cluster_version_supported) return std::nullopt;
+void adapt_command(ObjectService& service, ServiceRequest& request, SubmittedCall& call) {
+  if (call.command.empty()) return;
+  const std::uint32_t version = service.cluster_version(request.instance);
+  if (version >= cluster_version_supported) return;
   const auto* const versioned =
-      dynamic_cast<const VersionedObject*>(service.target(object).empty_object());
-  return versioned == nullptr ? std::nullopt : versioned->adapted_to(command, version);
+      dynamic_cast<const VersionedObject*>(service.target(request.instance).empty_object());
+  if (versioned == nullptr) return;
+  if (const std::optional<Bytes> adapted = versioned->adapted_to(call.command, version))
+    call.replace_command(request.value, *adapted);
 }
 
-void adapt_call(ObjectService& service, ServiceRequest& request) {
-  if (request.port != port_call || service.target(request.instance).commands() == nullptr) return;
-  std::optional<Bytes> method =
-      adapted_command(service, request.instance, resp::parts_of_call(request.value).method);
-  std::optional<Call> call = method ? decode_call(request.value) : std::nullopt;
-  if (!call) return;
-  call->method = *std::move(method);
-  request.value = encode_call(*call);
+std::uint64_t stamp_for(ObjectService& service, InstanceId object, const SubmittedCall& call) {
+  return call.has_room_for(0) ? command_stamp(service, object) : service.stamp_ms(object);
+}
+
+void stamp_invoked(ObjectService& service, ServiceRequest& request, SubmittedCall& call) {
+  const resp::CallTarget& called = service.target(request.instance);
+  if (call.command.empty() || called.commands() == nullptr) return;
+  // A branch is logged anyway, so its reads can log the time at their first attempt.
+  if (called.commands()->has_tick() && called.empty_object()->reads_only(call.command))
+    call.replace_command(request.value, resp::encode_tick(call.command));
+  if (service.mutation() == ServiceMutation::UnstampedCommand) return;
+  Bytes stamp;
+  Writer{stamp}.varint(stamp_for(service, request.instance, call));
+  call.replace_command(request.value, stamp, call.command.subspan(call.stamp_size));
 }
 
 }  // namespace parley

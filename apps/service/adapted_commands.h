@@ -1,18 +1,21 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Rewrites a command that replicas would misread at the present cluster version. The node that
-// takes the command does so, because the leader may be older or untrusted.
+// What the service changes in a command just before it sends it, because that depends on the
+// cluster version and the time of that moment. Precondition of adapt_command and stamp_invoked: the
+// request has not been sent yet. Pure.
 #pragma once
 
 #include "apps/service/object_service.h"
 
 namespace parley {
 
-/// The Command of an invoked method. Exports and imports have none.
-std::optional<ByteView> invoked_command(const resp::CallTarget& target, ByteView method);
-/// nullopt: the command needs no change.
-std::optional<Bytes> adapted_command(ObjectService& service, InstanceId object, ByteView command);
-/// The same for a request that calls a command. It may grow, so this precedes its admission.
-void adapt_call(ObjectService& service, ServiceRequest& request);
+/// Rewrites a command that replicas would misread at the present cluster version. The node that
+/// takes the command does so, because the leader may be older or untrusted. The command may grow,
+/// so this precedes its admission.
+void adapt_command(ObjectService& service, ServiceRequest& request, SubmittedCall& call);
+/// As command_stamp, but without the flags if they would take the method past its limit.
+std::uint64_t stamp_for(ObjectService& service, InstanceId object, const SubmittedCall& call);
+/// Gives the command of an invoke its timestamp.
+void stamp_invoked(ObjectService& service, ServiceRequest& request, SubmittedCall& call);
 
 }  // namespace parley

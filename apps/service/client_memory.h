@@ -12,7 +12,7 @@
 
 namespace parley::resp {
 
-/// As Ask::reply_limit, it gives a full store the limit of an empty one.
+/// As the size in PARLEY.WITH, it gives a full store the limit of an empty one.
 inline constexpr std::size_t raised_reply_limit = std::size_t{1} << 32;
 
 struct ClientMemory {

@@ -218,23 +218,23 @@ bool wants_tick(ByteView encoded_reply) {
   return fails_with(encoded_reply, "TICK ");
 }
 
-Bytes with_reply_limit(ByteView call, std::size_t reply_limit, std::uint32_t seed) {
-  const CallParts parts = parts_of_call(call);
-  Reader method{parts.method};
+Bytes start_with_reply_limit(Reader& method, std::size_t reply_limit, std::uint32_t seed) {
   const std::uint64_t stamp_ms = method.varint();
   Bytes start = encode_method_start(stamp_ms, method.varint() + 3, false);
   Writer writer{start};
   writer.text("PARLEY.WITH");
   write_number_word(writer, reply_limit);
   write_number_word(writer, seed);
+  return start;
+}
+
+Bytes with_reply_limit(ByteView call, std::size_t reply_limit, std::uint32_t seed) {
+  const CallParts parts = parts_of_call(call);
+  PARLEY_ASSERT(!parts.has_id && "an id would keep a refusal as the result");
+  Reader method{parts.method};
+  const Bytes start = start_with_reply_limit(method, reply_limit, seed);
   const bool reads = parts.mode == CallMode::AtLeastOnce;
-  Bytes limited = encode_call_of_parts(reads, parts.timeout, start, method.rest());
-  if (parts.has_id) {
-    Call with_id = decode_call(limited).value();
-    with_id.id = decode_call(call).value().id;
-    limited = encode_call(with_id);
-  }
-  return limited;
+  return encode_call_of_parts(reads, parts.timeout, start, method.rest());
 }
 
 bool exceeds_reply_limit(std::optional<ByteView> result) {
@@ -245,16 +245,6 @@ bool exceeds_reply_limit(std::optional<ByteView> result) {
 bool is_out_of_memory(const CommandReply& reply) {
   const auto* failure = std::get_if<CommandReply::Failure>(&reply.value);
   return failure != nullptr && failure->text.starts_with("OOM ");
-}
-
-void restamp(Bytes& method, std::uint64_t stamp_ms) {
-  Reader reader{method};
-  reader.varint();
-  Bytes stamped;
-  Writer writer{stamped};
-  writer.varint(stamp_ms);
-  writer.raw(reader.rest());
-  method = std::move(stamped);
 }
 
 DataCommands::DataCommands(const Object& object, const Object* baseline)

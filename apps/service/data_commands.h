@@ -57,14 +57,15 @@ Bytes encode_batch(std::uint64_t stamp_ms, const std::vector<const Words*>& comm
 Bytes encode_tick(ByteView method);
 /// Whether an object answers so: a deadline has come that the log does not know of.
 bool wants_tick(ByteView encoded_reply);
-/// The same call with PARLEY.WITH before its words. Precondition: `call` is an encoded Call, and
-/// its method is one of those above.
+/// Takes the stamp and the count of words from a method, and returns what must precede the rest of
+/// it to give it PARLEY.WITH.
+Bytes start_with_reply_limit(Reader& method, std::size_t reply_limit, std::uint32_t seed);
+/// The same call with PARLEY.WITH before its words. Precondition: `call` is an encoded Call without
+/// an id, and its method is one of those above.
 Bytes with_reply_limit(ByteView call, std::size_t reply_limit, std::uint32_t seed);
 /// Whether an encoded CallResult says that nothing was applied because of that limit.
 bool exceeds_reply_limit(std::optional<ByteView> result);
 bool is_out_of_memory(const CommandReply& reply);
-/// Replaces the stamp. Precondition: the method is one of those above.
-void restamp(Bytes& method, std::uint64_t stamp_ms);
 
 /// What the object's table says of one command.
 struct CommandInfo {

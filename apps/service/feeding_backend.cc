@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/service/feeding_backend.h"
 
-#include "apps/service/known_version.h"
+#include "apps/service/object_service.h"
 #include "core/base/limits.h"
 #include "core/objects/engine.h"
 
@@ -46,7 +46,7 @@ bool is_feed_known_absent(ObjectService& service, InstanceId object) {
   const ReplicaSupervisor* const supervisor = service.supervisor_of(object);
   return supervisor == nullptr ||
          supervisor->engine().version_supported() < cluster_version_event_feed ||
-         is_version_known_below(service, object, cluster_version_event_feed);
+         service.is_version_known_below(object, cluster_version_event_feed);
 }
 
 }  // namespace parley

@@ -5,12 +5,12 @@
 #include <utility>
 
 #include "apps/service/adapted_commands.h"
+#include "apps/service/call_limits.h"
 #include "apps/service/comparison/result_check.h"
 #include "apps/service/comparison/state_comparison.h"
 #include "apps/service/disk/space_claim.h"
 #include "apps/service/encoded_call.h"
 #include "apps/service/handovers.h"
-#include "apps/service/invoke_limit.h"
 #include "apps/service/resp_settings.h"
 #include "apps/service/transfer/branch_call.h"
 #include "core/api/valkey_compatibility.h"
@@ -44,16 +44,6 @@ ServiceAnswer refusal_of(const ServiceRequest& request, std::string_view why) {
     return {SharedBytes{encode_result({CallResultKind::NotApplied, to_bytes(why)})}, why};
   }
   return {SharedBytes{encode_outcome({.kind = OutcomeKind::NoQuorum})}, why};
-}
-
-std::uint32_t version_of_command(const resp::DataCommands& commands, ByteView method) {
-  Reader in{method};
-  in.varint();
-  in.varint();
-  std::string_view name = in.text();
-  if (name == "PARLEY.TICK") name = in.text();
-  const resp::CommandInfo* const info = commands.find(name);
-  return info == nullptr ? 0 : info->since;
 }
 
 /// Precondition: the object takes commands.
@@ -154,32 +144,35 @@ void ObjectService::stop() {
 
 void ObjectService::submit(ServiceRequest request, Done done) {
   const Duration now = driver_.now();
-  const Duration timeout =
-      request.port == port_call ? resp::parts_of_call(request.value).timeout : request.timeout;
+  const bool has_method = request.port == port_call || request.port == port_invoke;
+  const resp::CallTarget* const called =
+      has_method && tables_.instance(serving(request.instance)) != nullptr
+          ? &target(request.instance)
+          : nullptr;
+  SubmittedCall call{request.port, request.value, called};
+  const Duration timeout = request.port == port_call ? call.timeout : request.timeout;
   request.timeout = request.is_awaited ? std::max(request.timeout, timeout) : timeout;
-  if (request.port != port_await_version) request.cluster_version = version_needed(request);
-  const Duration deadline = now + timeout;
-  advance(std::make_shared<Pending>(Pending{std::move(request), std::move(done), now, deadline}),
+  if (request.port != port_await_version)
+    request.cluster_version = called ? version_needed(request.instance, *called, call) : 0;
+  if (const auto refusal = running_ && called ? apply_limits(*this, request, call) : std::nullopt)
+    return driver_.post([take = std::move(done), answer = answer_with(*refusal)] { take(answer); });
+  advance(std::make_shared<Pending>(
+              Pending{std::move(request), call, std::move(done), now, now + timeout}),
           now);
 }
 
-std::uint32_t ObjectService::version_needed(const ServiceRequest& request) {
-  if (request.port != port_call && request.port != port_invoke) return 0;
-  if (tables_.instance(serving(request.instance)) == nullptr) return 0;
-  const resp::CallTarget& called = target(request.instance);
-  if (called.commands() == nullptr ||
-      cluster_version(request.instance) >= cluster_version_supported) {
+std::uint32_t ObjectService::version_needed(InstanceId object, const resp::CallTarget& called,
+                                            const SubmittedCall& call) {
+  if (called.commands() == nullptr || cluster_version(object) >= cluster_version_supported)
     return 0;
-  }
   // Otherwise the first commands of a new cluster would get the replies of Redis 7.0.
-  if (options_.proposes_settings && answers_like_valkey(*this, serving(request.instance)))
+  if (options_.proposes_settings && answers_like_valkey(*this, serving(object)))
     return valkey::cluster_version;
-  if (request.port == port_call) {
-    return version_of_command(*called.commands(), resp::parts_of_call(request.value).method);
-  }
-  const Bytes method = decode_invoke(request.value).value_or(InvokeCall{}).method;
-  const std::optional<ByteView> command = invoked_command(called, method);
-  return command ? version_of_command(*called.commands(), *command) : 0;
+  const auto since = [&](std::string_view word) {
+    const resp::CommandInfo* const info = called.commands()->find(word);
+    return info == nullptr ? 0 : info->since;
+  };
+  return std::max(since(call.first_word), since(call.name));
 }
 
 void ObjectService::set_frozen(InstanceId object, bool is_frozen) {
@@ -188,7 +181,7 @@ void ObjectService::set_frozen(InstanceId object, bool is_frozen) {
 }
 
 /// Why the request cannot succeed on this node; null if it may.
-const char* ObjectService::outage_of(const ServiceRequest& request) const {
+const char* ObjectService::outage_of(const ServiceRequest& request, CallMode mode) const {
   if (!running_) return node_is_stopping;
   // An earlier push of the same branch may have been committed, so a push ends as unknown.
   if (request.port == port_push) return nullptr;
@@ -208,8 +201,7 @@ const char* ObjectService::outage_of(const ServiceRequest& request) const {
            "copy one build to all hosts and run `parley apply`";
   }
   const bool is_frozen = std::ranges::count(frozen_, request.instance) > 0 &&
-                         request.port == port_call &&
-                         resp::parts_of_call(request.value).mode != CallMode::AtLeastOnce;
+                         request.port == port_call && mode != CallMode::AtLeastOnce;
   return is_frozen ? "the object is frozen for an upgrade" : nullptr;
 }
 
@@ -272,7 +264,7 @@ void ObjectService::advance(const SharedPending& pending, Duration now, bool has
   if (request.caller && request.caller->expired()) return;
   if (const char* const why = reroute(*pending))
     return answer_soon(pending, refusal_of(request, why));
-  if (const char* const why = outage_of(request)) {
+  if (const char* const why = outage_of(request, pending->call.mode)) {
     return answer_soon(pending, refusal_of(request, why));
   }
   if (left < call_timeout_min) {
@@ -288,7 +280,8 @@ void ObjectService::advance(const SharedPending& pending, Duration now, bool has
     // If the version stays too low, the object itself refuses the command.
     if (request.port == port_await_version) return answer_soon(pending, answer_with(*verdict));
   }
-  if (const ReplicaSupervisor* const part = part_without_ids(request)) {
+  if (const auto* const part =
+          pending->call.has_id ? part_without_ids(request.instance) : nullptr) {
     // Before the log has answered, this replica may only be behind.
     if (now - pending->since < cluster_version_wait || !part->engine().has_announced()) {
       return hold(pending);
@@ -305,7 +298,8 @@ void ObjectService::advance(const SharedPending& pending, Duration now, bool has
   const ReplicaSupervisor* const supervisor = supervisor_of(request.instance);
   if (waits_for_time && supervisor != nullptr && !supervisor->takes_commands())
     return hold(pending);
-  adapt_call(*this, pending->request);
+  if (!std::exchange(pending->is_adapted, true))
+    adapt_command(*this, pending->request, pending->call);
   if (admit(pending, now, has_queued)) send(pending, left);
 }
 
@@ -326,7 +320,7 @@ bool ObjectService::admit(const SharedPending& pending, Duration now, bool has_q
   const auto resume = [this, pending](Duration deadline) {
     // A client that gave up an attempt with an id has sent another, which would wait behind it.
     const ServiceRequest& queued = pending->request;
-    if (resp::parts_of_call(queued.value).has_id && queued.is_awaited && !queued.is_awaited())
+    if (pending->call.has_id && queued.is_awaited && !queued.is_awaited())
       return answer_soon(pending, refusal_of(queued, AdmissionQueue::overloaded));
     pending->deadline = deadline;
     advance(pending, driver_.now(), true);
@@ -356,9 +350,9 @@ bool ObjectService::has_space(const SharedPending& pending, Duration now) {
 
 /// A procedure with an id would stop half way at a part whose cluster version is too low. A node
 /// that is neither a member nor a gateway of a part does not know its version.
-const ReplicaSupervisor* ObjectService::part_without_ids(const ServiceRequest& request) const {
-  const DAppEntry* const dapp = dapp_of(tables_.deployment, request.instance);
-  if (dapp == nullptr || !resp::parts_of_call(request.value).has_id) return nullptr;
+const ReplicaSupervisor* ObjectService::part_without_ids(InstanceId instance) const {
+  const DAppEntry* const dapp = dapp_of(tables_.deployment, instance);
+  if (dapp == nullptr) return nullptr;
   for (const DAppEntry::Part& part : dapp->parts) {
     for (const std::string& name : part.objects) {
       const InstanceId object = serving(tables_.instance(name)->id);
@@ -390,7 +384,7 @@ void ObjectService::release_held() {
 void ObjectService::send(const SharedPending& pending, Duration left) {
   ServiceRequest& request = pending->request;
   bool may_repeat = false;
-  if (request.port == port_invoke) stamp_invoked(request);
+  if (request.port == port_invoke) stamp_invoked(*this, request, pending->call);
   if (request.port != port_call && comparison(request.instance) != nullptr) {
     comparison(request.instance)
         ->on_branch(request.port == port_pull || request.port == port_invoke);
@@ -398,14 +392,15 @@ void ObjectService::send(const SharedPending& pending, Duration left) {
   if (request.port == port_call) {
     std::optional<std::uint64_t> stamp;
     if (target(request.instance).commands() != nullptr) {
-      const bool reads = resp::parts_of_call(request.value).mode == CallMode::AtLeastOnce;
+      const bool reads = pending->call.mode == CallMode::AtLeastOnce;
       const bool has_yielded =
           pending->deferred_since && driver_.now() - *pending->deferred_since >= deferral_max;
       // A method that is replicated in pieces is too large to keep and to send again.
-      pending->is_deferrable =
-          !reads && !has_yielded && request.value.size() <= call_method_size_max &&
-          records_waits(request.instance) && mutation() != ServiceMutation::OvertakesParkedClient;
-      stamp = command_stamp(*this, request.instance) |
+      pending->is_deferrable = !reads && !has_yielded &&
+                               request.value.size() <= call_method_size_max &&
+                               pending->call.has_room_for(0) && records_waits(request.instance) &&
+                               mutation() != ServiceMutation::OvertakesParkedClient;
+      stamp = stamp_for(*this, request.instance, pending->call) |
               (pending->is_deferrable ? stamp_deferrable_bit : 0);
       may_repeat = reads || (pending->is_deferrable && !request.returns_deferral);
     }
@@ -415,9 +410,9 @@ void ObjectService::send(const SharedPending& pending, Duration left) {
   const auto pieces = static_cast<int>(pending->ticket.round_trips - 1);
   const Duration extension = pieces * ObjectEngine::tick * ObjectEngine::piece_ticks;
   const Duration timeout = left + extension + answer_grace;
-  const std::size_t oversized = request.port == port_invoke ? oversized_invoke(request.value) : 0;
-  ServiceDriver::Answer take = [this, pending, oversized](std::optional<SharedBytes> value) {
-    explain_oversized_invoke(oversized, value);
+  ServiceDriver::Answer take = [this, pending](std::optional<SharedBytes> value) {
+    if (pending->request.port == port_invoke)
+      explain_oversized_invoke(pending->call.method_size, value);
     on_answer(pending, {std::move(value)});
   };
   if (ResultCheck* check = request.port == port_call ? result_check(request.instance) : nullptr) {
@@ -433,26 +428,6 @@ void ObjectService::send(const SharedPending& pending, Duration left) {
   if (!may_repeat && !may_move) request.value = Bytes{};
 }
 
-void ObjectService::stamp_invoked(ServiceRequest& request) {
-  const resp::CallTarget& called = target(request.instance);
-  if (called.commands() == nullptr) return;
-  InvokeCall call = decode_invoke(request.value).value_or(InvokeCall{});
-  const std::optional<ByteView> command = invoked_command(called, call.method);
-  if (!command) return;
-  // A branch is logged anyway, so its reads can log the time at their first attempt.
-  const bool ticks = called.commands()->has_tick() && called.empty_object()->reads_only(*command);
-  Bytes method = ticks ? resp::encode_tick(*command) : to_bytes(*command);
-  if (auto adapted = adapted_command(*this, request.instance, method)) method = *std::move(adapted);
-  if (mutation() != ServiceMutation::UnstampedCommand) {
-    resp::restamp(method, command_stamp(*this, request.instance));
-    // A flag makes the stamp longer, which must not take the method past its limit.
-    if (called.invoked_method({}).size() + method.size() > logged_method_size_max)
-      resp::restamp(method, stamp_ms(request.instance));
-  }
-  call.method = called.invoked_method(method);
-  request.value = encode_call(call);
-}
-
 void ObjectService::on_answer(const SharedPending& pending, const ServiceAnswer& answer) {
   if (AdmissionQueue* const queue = std::exchange(pending->queue, nullptr)) {
     const std::optional<ByteView> reply = resp::value_if(CallResultKind::Ok, answer.view());
@@ -461,15 +436,15 @@ void ObjectService::on_answer(const SharedPending& pending, const ServiceAnswer&
                engine == nullptr ? Duration{} : engine->disk_allowance() / 2, driver_.now());
   }
   if (follow_move(pending, answer)) return;
-  Bytes& call = pending->request.value;
-  if (pending->may_repeat && resp::log_time_if_asked(call, answer.view())) {
+  if (pending->may_repeat && resp::log_time_if_asked(pending->request.value, answer.view())) {
+    pending->call.mode = CallMode::ExactlyOnce;
     return advance(pending, driver_.now());
   }
   if (pending->may_repeat && pending->is_deferrable && resp::is_deferred(answer.view())) {
     const Duration now = driver_.now();
     pending->deferred_since = pending->deferred_since.value_or(now);
     // A deferral is not remembered under an id, so a delayed copy of that attempt may still apply.
-    pending->is_in_doubt = pending->is_in_doubt || resp::parts_of_call(call).has_id;
+    pending->is_in_doubt = pending->is_in_doubt || pending->call.has_id;
     pending->deferred_until = now + std::min((now - pending->since) / 4, deferral_pause_max);
     return hold(pending);
   }
@@ -575,6 +550,11 @@ std::uint32_t ObjectService::cluster_version(InstanceId object) {
   object = serving(object);
   if (tables_.instance(object) == nullptr && !gates_.contains(object)) return 0;
   return gate_of(object).current();
+}
+
+bool ObjectService::is_version_known_below(InstanceId object, std::uint32_t version) {
+  object = serving(object);
+  return cluster_version(object) == 0 || gate_of(object).is_known_below(version);
 }
 
 bool ObjectService::records_waits(InstanceId object) {

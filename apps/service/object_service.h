@@ -4,6 +4,7 @@
 // node and the simulator's Redis clients all submit their requests here, and read the status and
 // the committed replica from here. For every caller, the service:
 //
+// - parses a call once, and applies the limits on its size and its reply (call_limits.h);
 // - holds a request until the node has an agreed time and the cluster version that it needs;
 // - queues a call while too many bytes are in flight (admission_window.h);
 // - stamps a command with that time;
@@ -26,6 +27,7 @@
 #include "apps/service/capabilities.h"
 #include "apps/service/object_status.h"
 #include "apps/service/replica_supervisor.h"
+#include "apps/service/submitted_call.h"
 #include "apps/service/version_gate.h"
 
 namespace parley {
@@ -35,6 +37,9 @@ class Handovers;
 /// Not a port of any instance. The result is Ok once the object has reached
 /// ServiceRequest::cluster_version, or NotSupported with the reason why it does not.
 inline constexpr PortId port_await_version{0xFFFF};
+
+/// What a port's buffers hold of a call. Their copies limit its size on a node with much data.
+enum class PortBuffering : std::uint8_t { None, Request, RequestAndValues };
 
 struct ServiceRequest {
   InstanceId instance;
@@ -50,6 +55,9 @@ struct ServiceRequest {
   std::function<bool()> is_awaited{};
   /// A step of a branch whose method is Parley's own, so that the plugin computes no result.
   bool is_internal = false;
+  PortBuffering buffering = PortBuffering::None;
+  /// The call gets the reply limit of an empty store if the node has room, as an invoke does.
+  bool takes_large_reply = false;
 };
 
 struct ServiceAnswer {
@@ -113,6 +121,8 @@ class ObjectService {
   bool has_single_log(InstanceId object) const;
   /// The version under which the object applies the next command.
   std::uint32_t cluster_version(InstanceId object);
+  /// As VersionGate::is_known_below.
+  bool is_version_known_below(InstanceId object, std::uint32_t version);
   /// Whether the object records blocked clients, and defers methods for their sake.
   bool records_waits(InstanceId object);
   /// The timestamp that a command would get now.
@@ -142,9 +152,11 @@ class ObjectService {
  private:
   struct Pending {
     ServiceRequest request;
+    SubmittedCall call;
     Done done;
     Duration since;
     Duration deadline;
+    bool is_adapted = false;
     bool is_deferrable = false;
     std::optional<Duration> deferred_since{};
     Duration deferred_until{};
@@ -165,17 +177,17 @@ class ObjectService {
   bool follow_move(const SharedPending& pending, const ServiceAnswer& answer);
   const ObjectEngine* engine_of(InstanceId object) const;
   VersionGate& gate_of(InstanceId object);
-  const ReplicaSupervisor* part_without_ids(const ServiceRequest& request) const;
-  std::uint32_t version_needed(const ServiceRequest& request);
+  const ReplicaSupervisor* part_without_ids(InstanceId instance) const;
+  std::uint32_t version_needed(InstanceId object, const resp::CallTarget& called,
+                               const SubmittedCall& call);
 
-  const char* outage_of(const ServiceRequest& request) const;
+  const char* outage_of(const ServiceRequest& request, CallMode mode) const;
   bool has_space(const SharedPending& pending, Duration now);
   void advance(const SharedPending& pending, Duration now, bool has_queued = false);
   bool admit(const SharedPending& pending, Duration now, bool has_queued);
   void hold(const SharedPending& pending);
   void release_held();
   void send(const SharedPending& pending, Duration left);
-  void stamp_invoked(ServiceRequest& request);
   void on_answer(const SharedPending& pending, const ServiceAnswer& answer);
   void answer_soon(const SharedPending& pending, ServiceAnswer answer);
 

@@ -64,6 +64,8 @@ class ServiceDriver {
   virtual std::uint64_t capacity_for(const InstanceRoute& /*route*/) const {
     return no_memory_quota;
   }
+  /// The node's memory in bytes. The service asks for it with many calls, so it must be cheap.
+  virtual std::uint64_t memory_limit() const { return UINT64_MAX; }
   /// Begins to watch the memory while a copy of an object's state is held. The result tells whether
   /// the copies have outgrown it.
   virtual std::function<bool()> watch_copies(InstanceId object) = 0;

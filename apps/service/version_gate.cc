@@ -20,14 +20,17 @@ std::uint32_t VersionGate::current() {
   return version_;
 }
 
+bool VersionGate::is_known_below(std::uint32_t version) {
+  return current() < version && (supervisor_ == nullptr || supervisor_->engine().has_announced());
+}
+
 std::optional<CallResult> VersionGate::verdict(std::uint32_t needed, Duration now, Duration left) {
   if (current() >= needed) return CallResult{};
   if (supervisor_ == nullptr) {
     return CallResult{CallResultKind::NotSupported,
                       to_bytes(capabilities_.refusal(Capability::Log))};
   }
-  // Before the log has answered, this replica may only be behind.
-  if (!supervisor_->engine().has_announced()) return std::nullopt;
+  if (!is_known_below(needed)) return std::nullopt;
   if (!low_since_) low_since_ = now;
   if (now - *low_since_ < other_members_wait && left > verdict_margin) return std::nullopt;
   return CallResult{CallResultKind::NotSupported,

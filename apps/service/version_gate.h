@@ -22,6 +22,9 @@ class VersionGate {
       : supervisor_(supervisor), capabilities_(std::move(capabilities)) {}
 
   std::uint32_t current();
+  /// Whether the version is lower. It is false until the log has answered this node, because its
+  /// replica may only be behind.
+  bool is_known_below(std::uint32_t version);
   /// Ok, or NotSupported with the reason; nullopt: the command waits. It has the time `left`.
   std::optional<CallResult> verdict(std::uint32_t needed, Duration now, Duration left);
 

@@ -17,7 +17,7 @@ import unittest
 from pathlib import Path
 from urllib.request import urlopen
 
-from servers import HOST, Servers, ask, wait_until
+from servers import HOST, Servers, ask, read_reply, wait_until
 
 ROOT = Path(__file__).resolve().parents[2]
 PARLEY = str(Path(sys.argv.pop(1)).resolve() / "bin/parley")
@@ -25,6 +25,30 @@ PARLEY = str(Path(sys.argv.pop(1)).resolve() / "bin/parley")
 
 def founding_in(text: str) -> list[str]:
     return re.findall(r'(?m)^founding = "(.*)"', text)
+
+
+def method_size(words: list[str]) -> int:
+    """The size of a command in the log, with a timestamp of six bytes."""
+    numbers = [len(words), *map(len, words)]
+    return 6 + sum((max(each.bit_length(), 1) + 6) // 7 for each in numbers) + sum(numbers[1:])
+
+
+def replies_to(port: int, commands: list[list[str]]) -> str:
+    """Sends the commands on one connection, again if the store's own entries end a branch."""
+
+    def attempt() -> bool:
+        replies.clear()
+        with socket.create_connection((HOST, port), timeout=60) as connection:
+            stream = connection.makefile("rb")
+            for words in commands:
+                bulks = "".join(f"${len(word)}\r\n{word}\r\n" for word in words)
+                connection.sendall(f"*{len(words)}\r\n{bulks}".encode())
+                replies.append(str(read_reply(stream)))
+        return not any(reply.startswith("-STALE") for reply in replies)
+
+    replies: list[str] = []
+    wait_until("the branch is not stale", attempt)
+    return " ".join(replies)
 
 
 class FirstStepsTest(unittest.TestCase):
@@ -223,6 +247,46 @@ class FirstStepsTest(unittest.TestCase):
         refused = branch(*[1_000_000] * 9)
         self.assertIn("ERR the methods of the branch would exceed 8 MiB", refused)
         self.assertIn("ERR no branch", refused)
+
+    def test_optional_prefixes_do_not_count_against_a_limit(self) -> None:
+        self.start()
+        self.stop()
+        text = self.file.read_text()
+        self.file.write_text(text.replace("[resp]\n", '[resp]\nmemory_quota = "16MiB"\n'))
+        port = self.start()
+        self.assertEqual(ask(port, "ACL SETUSER app on nopass ~* +@all -flushdb"), "OK")
+        mib = 1 << 20
+        run = ["EVAL", "return 'done'", "0"]
+        flush = ["EVAL", "return redis.call('flushdb')", "0"]
+        # In place of *, each case sends its command with one more argument, which fills the method.
+        branch = "PARLEY.PULL;PARLEY.INVOKE *;PARLEY.PUSH"
+        # The prefix of a user must stay, and only the store knows how long its token is.
+        probe = ["SET", "k", "v" * mib]
+        steps = [["AUTH", "app", "any"], ["PARLEY.PULL"], ["PARLEY.INVOKE", *probe]]
+        invoked = int(re.findall(r"a method of (\d+)", replies_to(port, steps))[0])
+        of_user = invoked - method_size(probe)
+        pushed = "'result', 'done'"
+        invoke_limit = "a method of 1048577 bytes exceeds the limit"
+        cases: list[tuple[str, list[str], list[str], int, str, str]] = [
+            (branch, [], run, mib - 1, pushed, invoke_limit),
+            (f"SELECT 1;{branch}", ["PARLEY.DB", "1"], run, mib - 1, pushed, invoke_limit),
+            (f"AUTH app any;{branch}", [], run, mib - of_user, pushed, invoke_limit),
+            (f"AUTH app any;{branch}", [], flush, mib - of_user, "permission", invoke_limit),
+            ("PARLEY.CALL ID a 1 kv *", [], ["SET", "k"], mib - 128, "OK", "with a request id"),
+            ("*", [], run, 16 * mib, "done", "OOM a request of"),
+            ("PARLEY.CALL kv *", [], run, 16 * mib, "done", "OOM a request of"),
+            ("MULTI;*;EXEC", ["PARLEY.EXEC", "0", "4"], run, 16 * mib, "done", "OOM a request of"),
+        ]
+        for script, prefix, command, size, reply, refusal in cases:
+            filler = size - 64
+            while method_size([*prefix, *command, "v" * filler]) != size:
+                filler += size - method_size([*prefix, *command, "v" * filler])
+            for excess, expected in ((0, reply), (1, refusal)):
+                full = [*command, "v" * (filler + excess)]
+                lines = [line.split() for line in script.split(";")]
+                steps = [line[:-1] + full if line[-1] == "*" else line for line in lines]
+                with self.subTest(script=script, excess=excess):
+                    self.assertIn(expected, replies_to(port, steps))
 
     def test_earlier_revisions_keep_a_rotated_key_epoch(self) -> None:
         self.start("--nodes", "3")

@@ -18,8 +18,6 @@
 #include "apps/host/node/object_verify.h"
 #include "apps/host/node/state_exports.h"
 #include "apps/host/os/entropy.h"
-#include "apps/host/os/memory_limits.h"
-#include "apps/service/raised_replies.h"
 #include "apps/service/transfer/branch_call.h"
 #include "core/loader/sha256.h"
 
@@ -332,10 +330,6 @@ void NodeService::call_object(const InstanceRoute& instance, PortId port,
     const auto& principals = tables_.deployment.principals;
     return who.value < principals.size() ? principals[who.value].name : std::to_string(who.value);
   };
-  if (port == port_invoke && running()) {
-    resp::raise_reply_limit(objects_.service(), instance.id, port, call->value,
-                            lowest_memory_limit());
-  }
   objects_.service().submit(
       {instance.id, port, std::move(call->value), answer_time_max},
       [&object, name_of, port, answers_value = call->answers_value,

@@ -13,6 +13,7 @@
 #include "apps/host/os/copy_guard.h"
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"
+#include "apps/host/os/memory_limits.h"
 #include "apps/service/resp_settings.h"
 
 namespace parley {
@@ -44,6 +45,7 @@ class ServiceLoopTimer final : public ServiceDriver::Timer {
 }  // namespace
 
 void ServiceHost::start() {
+  memory_limit_ = lowest_memory_limit();
   service_.start();
   warn_of_quota();
   reclaimer_ = std::make_shared<MemoryReclaimer>(loop_, service_);
@@ -55,6 +57,7 @@ void ServiceHost::start() {
 }
 
 void ServiceHost::reload() {
+  memory_limit_ = lowest_memory_limit();
   service_.reload();
   warn_of_quota();
 }

@@ -65,6 +65,7 @@ class ServiceHost final : private ServiceDriver {
   std::optional<std::uint64_t> durable_step() const override { return driver_.durable_step(); }
   void on_supervised(const ReplicaSupervisor& supervisor) override;
   std::uint64_t capacity_for(const InstanceRoute& route) const override;
+  std::uint64_t memory_limit() const override { return memory_limit_; }
   std::function<bool()> watch_copies(InstanceId object) override;
   Capabilities probe_capabilities(const ObjectEntry& object, const Tables& tables) const override;
 
@@ -75,6 +76,7 @@ class ServiceHost final : private ServiceDriver {
   EventLoop& loop_;
   Driver& driver_;
   std::size_t nodes_in_process_;
+  std::uint64_t memory_limit_ = 0;  ///< As of the start or the latest reload.
   std::map<InstanceId, Logged> logged_;
   std::string quota_warning_;  ///< As last logged.
   resp::CallTargets targets_;

@@ -7,7 +7,6 @@
 #include "apps/host/os/log.h"
 #include "apps/kv/client_control.h"
 #include "apps/kv/command_words.h"
-#include "apps/service/known_version.h"
 #include "core/api/configuration.h"
 #include "core/api/valkey_compatibility.h"
 #include "core/kernel/wires.h"
@@ -42,7 +41,7 @@ PrincipalSet PeerQueries::peers() const {
 }
 
 bool PeerQueries::is_known_below(std::uint32_t version) const {
-  return !facts_.has_object() || is_version_known_below(parts_.objects, facts_.instance, version);
+  return !facts_.has_object() || parts_.objects.is_version_known_below(facts_.instance, version);
 }
 
 PrincipalSet PeerQueries::reachable() const {

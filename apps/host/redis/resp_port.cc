@@ -31,7 +31,7 @@
 #include "apps/kv/client_services.h"
 #include "apps/kv/pause_in_force.h"
 #include "apps/kv/served_by_node.h"
-#include "apps/service/raised_replies.h"
+#include "apps/service/call_limits.h"
 #include "apps/service/resp_settings.h"
 
 namespace parley::resp {
@@ -242,32 +242,6 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
     if (std::exchange(logged_limits_, text) != text) log_info(facts_.node, text);
   }
 
-  std::uint64_t call_size_max(const Ask& ask) const {
-    const std::uint64_t of_node = memory_.call_size_max(!ask.scalar_replies);
-    if (ask.value.size() <= ClientMemory::call_size_min) return of_node;
-    const ObjectStatus object =
-        parts_.objects.status(ask.served == nullptr ? facts_.instance : ask.served->instance);
-    // Until then the engine applies this limit, or there is none.
-    if (object.memory_quota == 0 || object.cluster_version < cluster_version_node_limits)
-      return of_node;
-    return std::min(of_node,
-                    memory_.upload_size_max(object.memory_quota, object.memory_used.value_or(0)));
-  }
-
-  /// A command gets the higher limit when it is repeated. A call by name or an invoke gets it at
-  /// once, because its id or its branch would keep a refusal as the result.
-  void use_spare_room(Ask& ask) {
-    if (ask.port == port_invoke || (ask.served != nullptr && ask.reply_limit > 0)) {
-      if (!parts_.service.running()) return;
-      raise_reply_limit(parts_.objects,
-                        ask.served == nullptr ? facts_.instance : ask.served->instance, ask.port,
-                        ask.value, memory_.limit);
-    } else if (ask.exceeded_reply_limit && ask.parts.empty() && memory_.has_spare_room() &&
-               cluster_version() >= cluster_version_node_limits) {
-      ask.reply_limit = raised_reply_limit;
-    }
-  }
-
   bool refuses_clients() const {
     constexpr Duration refusal_reported_for = 10s;
     return connections_.size() >= facts_.clients_max || lacks_descriptors() ||
@@ -294,19 +268,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
 
   void submit(const std::shared_ptr<Connection>& connection, Ask ask) override {
     router().set_sync_time(parts_.driver.sync_time());
-    const std::uint64_t size_max = call_size_max(ask);
-    if (ask.port != port_call || ask.value.size() <= size_max) {
-      use_spare_room(ask);
-      return router().submit(connection, std::move(ask));
-    }
-    const std::string why =
-        "OOM a request of " + std::to_string(ask.value.size()) + " bytes exceeds the " +
-        std::to_string(size_max) +
-        " bytes that this node has room for beside its data. Nothing was applied";
-    parts_.loop.post([caller = std::weak_ptr{connection},
-                      result = encode_result({CallResultKind::NotSupported, to_bytes(why)})] {
-      if (const std::shared_ptr<Connection> waiting = caller.lock()) waiting->answer(result);
-    });
+    router().submit(connection, std::move(ask));
   }
   void ask_permission(std::weak_ptr<Connection> connection, const Ask& ask) override {
     router().direct_reads().add(std::move(connection), *ask.direct_read_received_at,

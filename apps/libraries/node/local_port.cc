@@ -8,7 +8,6 @@
 #include "apps/kv/reply_encoder.h"
 #include "apps/libraries/client/resp.h"
 #include "apps/libraries/node/object_adapter.h"
-#include "apps/service/client_memory.h"
 #include "apps/service/handovers.h"
 
 namespace parley::node {
@@ -94,24 +93,19 @@ void LocalPort::call(InstanceId instance, const std::vector<std::string>& words,
     return finish(local, {.status = CallStatus::NotApplied, .error = "the node is stopping"});
   }
   const Duration left = std::clamp<Duration>(reply->time_left(), {}, call_timeout_max);
-  Bytes call = encode_call(target.call_of(method, left));
-  if (call.size() > resp::ClientMemory::call_size_min) {
-    const ObjectStatus object = parts_.objects.status(instance);
-    if (object.memory_quota != 0 &&
-        call.size() > resp::ClientMemory{}.upload_size_max(object.memory_quota,
-                                                           object.memory_used.value_or(0))) {
-      return finish(
-          local,
-          client::reply_of("-OOM the request exceeds the memory quota. Nothing was applied\r\n"));
-    }
-  }
   reply->mark_sent();
   parts_.objects.submit(
-      {instance, port_call, std::move(call)},
+      {.instance = instance,
+       .value = encode_call(target.call_of(method, left)),
+       .takes_large_reply = method.reply_bytes_max.value_or(0) > resp::scalar_reply_bytes},
       [this, local, &target, reads = method.reads](const ServiceAnswer& answer) {
         const auto result = answer.value ? decode_result(*answer.value) : std::nullopt;
+        const bool lacks_memory = result && result->kind == CallResultKind::NotSupported &&
+                                  text_of(result->value).starts_with("OOM ");
         std::string bytes;
-        resp::append_reply(bytes, target.reply_of(result, reads, /*has_id=*/false),
+        resp::append_reply(bytes,
+                           lacks_memory ? resp::failure(std::string{text_of(result->value)})
+                                        : target.reply_of(result, reads, /*has_id=*/false),
                            resp::Protocol::Resp2);
         finish(local, client::reply_of(std::move(bytes)));
       });

@@ -1,8 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/service/disk/write_kind.h"
 
-#include <charconv>
+#include <algorithm>
 
+#include "apps/service/command_envelopes.h"
 #include "apps/service/encoded_call.h"
 #include "core/objects/session_object.h"
 
@@ -11,45 +12,17 @@ namespace {
 
 using resp::WordViews;
 
-/// Of commands inside commands.
-constexpr int nesting_depth_max = 8;
-
-WordViews words_after(WordViews words, std::size_t count) {
-  return words.subspan(std::min(count, words.size()));
-}
-
-/// The number in the first word; 0 if there is none.
-std::size_t leading_count(WordViews words) {
-  std::uint32_t count = 0;
-  if (!words.empty()) std::from_chars(words[0].data(), words[0].data() + words[0].size(), count);
-  return count;
-}
-
-/// Looks through the envelopes that the Redis port puts around commands (data_commands.h).
+/// Looks through the envelopes that the Redis port puts around commands.
 bool command_adds_data(const resp::CallTarget& target, WordViews words, int depth) {
   if (words.empty()) return false;
-  if (depth > nesting_depth_max) return true;
+  if (depth > resp::envelope_depth_max) return true;
   // A negative lease cancels a wait, and does not run its command.
   if (words.size() > 2 && resp::equal_words(words[0], "PARLEY.WAIT") && words[2] == "-1")
     return false;
-  constexpr std::pair<std::string_view, std::size_t> prefixes[] = {
-      {"PARLEY.TICK", 1}, {"PARLEY.DB", 2},   {"PARLEY.AS", 3},
-      {"PARLEY.WITH", 3}, {"PARLEY.TAKE", 4}, {"PARLEY.WAIT", 5}};
-  for (const auto& [name, size] : prefixes) {
-    if (resp::equal_words(words[0], name))
-      return command_adds_data(target, words_after(words, size), depth + 1);
-  }
-  const bool is_transaction = resp::equal_words(words[0], "PARLEY.EXEC");
-  if (is_transaction || resp::equal_words(words[0], "PARLEY.BATCH")) {
-    words = words.subspan(1);
-    if (is_transaction) words = words_after(words, 1 + 2 * leading_count(words));
-    while (!words.empty()) {
-      const std::size_t count = std::min(leading_count(words), words.size() - 1);
-      if (command_adds_data(target, words.subspan(1, count), depth + 1)) return true;
-      words = words.subspan(1 + count);
-    }
-    return false;
-  }
+  const auto adds = [&](WordViews inner) { return command_adds_data(target, inner, depth + 1); };
+  if (const std::size_t length = resp::prefix_length(words[0]); length > 0)
+    return adds(words.subspan(std::min(length, words.size())));
+  if (const auto inner = resp::inner_commands(words)) return std::ranges::any_of(*inner, adds);
   const resp::CommandInfo* const info = target.commands()->find(words[0]);
   if (info != nullptr && (info->reads || info->adds_no_data)) return false;
   return (info != nullptr && info->writes) ||

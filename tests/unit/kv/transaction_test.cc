@@ -142,6 +142,47 @@ TEST_F(TransactionTest, WatchedKeysAreBoundedInBytes) {
   for (const char letter : {'c', 'd'}) EXPECT_EQ(watch(letter), "+OK\r\n");
 }
 
+TEST_F(TransactionTest, TheSendersOfCommandsTakeNoRoomFromTheClient) {
+  const auto prefixed = [](Words prefix, const Words& command) {
+    prefix.insert(prefix.end(), command.begin(), command.end());
+    return prefix;
+  };
+  const struct {
+    std::size_t bytes_max;
+    std::size_t words_count;
+    Words caller;
+    Words with_sender;
+  } cases[] = {{4'000, 3, {}, {"PARLEY.AS", "", " 10.0.0.9:1 default"}},
+               {4'000, 3, {"PARLEY.AS", "1:ops", ""}, {"PARLEY.AS", "1:ops", " 10.0.0.9:1 ops"}},
+               {4'000, 3, {"PARLEY.AS", "", "r1:7"}, {"PARLEY.AS", "", "r1:7 10.0.0.9:1 default"}},
+               {SIZE_MAX, Transaction::words_max / 4 - 1, {}, {"PARLEY.AS", "", " 10.0.0.9:1 a"}}};
+  for (const auto& each : cases) {
+    const auto filled = [&](const Words& prefix) {
+      Transaction transaction{each.bytes_max};
+      while (transaction.queue(prefixed(prefix, Words(each.words_count)), false, {}, 0)) {
+        if (transaction.items().size() > 1) continue;
+        // The sender stays for as long as there is room.
+        EXPECT_TRUE(std::equal(prefix.begin(), prefix.end(), transaction.items()[0].words.begin()));
+      }
+      return transaction;
+    };
+    const Transaction plain = filled(each.caller);
+    const Transaction audited = filled(each.with_sender);
+    ASSERT_EQ(audited.items().size(), plain.items().size()) << each.with_sender.back();
+    EXPECT_TRUE(audited.items().front().words == plain.items().front().words);
+  }
+  // Only its sender tells who has changed a user, so a query keeps it.
+  const Words sent{"ACL", "DELUSER", "app"};
+  const Words query{"PARLEY.ACL", "DELUSER", "app"};
+  const Words audited = prefixed(cases[0].with_sender, query);
+  Transaction plain{SIZE_MAX};
+  ASSERT_TRUE(plain.queue(sent, true, query, 0));
+  Transaction full{plain.bytes()};
+  ASSERT_TRUE(full.queue(sent, true, audited, 0));
+  EXPECT_FALSE(full.queue({"GET", "k"}, false, {}, 0));
+  EXPECT_EQ(full.items().front().query, audited);
+}
+
 TEST_F(TransactionTest, WatchedKeysAndCommandsShareTheWordsOfOneMethod) {
   Transaction transaction{SIZE_MAX};
   ASSERT_TRUE(transaction.queue(Words(Transaction::words_max - 5), false, {}, 0));

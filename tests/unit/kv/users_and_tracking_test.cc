@@ -127,9 +127,8 @@ TEST_F(UsersTest, TheStoredFormOfUsersSubscribersAndTurnsStaysTheSame) {
   for (const char* line :
        {"PARLEY.ACL SETUSER u on nopass %R~k* +get (&c +publish)", "PARLEY.TRACK",
         "PARLEY.SUBSCRIBERS r1 7 1 REPLACE c c 2 p * 1", "PARLEY.WAIT 7:1 900 0 0 BLPOP q 0"}) {
-    Bytes method = store.parse_method(line).value();
-    restamp(method, clock_ms | stamp_deferrable_bit);
-    store.apply(method);
+    const Words words = decode_command(store.parse_method(line).value()).value().words;
+    store.apply(encode_words(clock_ms | stamp_deferrable_bit, words));
   }
   Bytes snapshot;
   store.snapshot(snapshot);
