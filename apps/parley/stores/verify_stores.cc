@@ -38,16 +38,37 @@ std::map<std::filesystem::path, std::string> stores_in(const NodeDirectory& dire
   return stores;
 }
 
-void compare_with_receipt(const StoreFactory& factory, const Config& config,
-                          const std::filesystem::path& path, StoreReport& report) {
+/// The number that the node gave the store at `path`. It is empty if the node does not use that
+/// directory, as for a store that it has set aside.
+std::string recorded_store_number(const NodeDirectory& directory,
+                                  const std::filesystem::path& path) {
+  const std::optional<ClusterRecord>& record = directory.record();
+  if (!record) return {};
+  std::error_code ignored;
+  const std::filesystem::path place =
+      directory.store() ? std::filesystem::canonical(path, ignored) : path;
+  const auto found = record->stores.find(place.filename().string());
+  return found == record->stores.end() ? std::string{} : found->second;
+}
+
+/// Makes the comparisons by which a start finds that sound files are not those that it wrote.
+void compare_with_records(const StoreFactory& factory, const Config& config,
+                          const std::filesystem::path& path, const std::string& number,
+                          StoreReport& report) {
   const std::filesystem::path receipt = StoreReceipt::file_of(path);
-  if (std::error_code ignored; !std::filesystem::exists(receipt, ignored)) return;
+  std::error_code ignored;
+  const bool has_receipt = std::filesystem::exists(receipt, ignored);
+  if (!has_receipt && number.empty()) return;
   const std::vector<LogRemains> logs = factory.read_remains(path, config);
   const auto own = std::ranges::find(logs, host_instance, &LogRemains::instance);
-  if (own == logs.end()) {
+  if (own == logs.end() || own->log.records.empty()) {
     if (report.condition != StoreCondition::Intact) return;
-    report.condition = StoreCondition::Unchecked;
-    report.detail = "only a start of the node can compare it with " + receipt.string();
+    if (has_receipt) report.condition = StoreCondition::Unchecked;
+    report.detail = has_receipt ? "only a start of the node can compare it with " + receipt.string()
+                                : "only a start of the node can tell whether it wrote this store";
+  } else if (!number.empty() && text_of(own->log.records.front().bytes) != number) {
+    report.condition = StoreCondition::Damaged;
+    report.detail = "expected the store that this node wrote, found another store";
   } else if (StoreReceipt::shows_loss(path, own->log)) {
     report.condition = StoreCondition::Damaged;
     report.detail = "it has fewer writes than " + receipt.string() + " records";
@@ -55,7 +76,7 @@ void compare_with_receipt(const StoreFactory& factory, const Config& config,
 }
 
 Result<StoreReport> inspect_store(const PluginScan& plugins, const std::filesystem::path& path,
-                                  const std::string& name) {
+                                  const std::string& name, const std::string& number) {
   std::error_code failure;
   if (!std::filesystem::exists(path, failure) || std::filesystem::is_empty(path, failure)) {
     if (failure) return Error{ErrorCode::Io, path.string() + ": " + failure.message()};
@@ -73,7 +94,7 @@ Result<StoreReport> inspect_store(const PluginScan& plugins, const std::filesyst
   const Config config = default_config(*plugin->descriptor);
   Result<StoreReport> report = factory.inspect(path, config);
   if (report && report->condition != StoreCondition::Damaged)
-    compare_with_receipt(factory, config, (path / "").parent_path(), *report);
+    compare_with_records(factory, config, (path / "").parent_path(), number, *report);
   return report;
 }
 
@@ -120,7 +141,8 @@ int verify_stores(const VerifyStoresRequest& request) {
   StoreReports reports;
   for (const auto& [path, name] : stores_in(*directory)) {
     ProgressLine progress{"reading the store " + name};
-    Result<StoreReport> report = inspect_store(plugins, path, name);
+    Result<StoreReport> report =
+        inspect_store(plugins, path, name, recorded_store_number(*directory, path));
     progress.end();
     if (!report) return fail(report.error(), request.json);
     reports[path] = std::move(*report);

@@ -146,6 +146,21 @@ TEST_P(DamagedDirectoryTest, VerifyNamesWhatIsWrong) {
   EXPECT_THAT(verified.output, HasSubstr("missing"));
 }
 
+TEST_P(DamagedDirectoryTest, VerifyRefusesTheStoreOfAnotherNode) {
+  const fs::path store = node_ / GetParam();
+  const fs::path other = node_.parent_path() / (node_.filename() == "r1" ? "r2" : "r1");
+  const fs::path aside = node_ / "damaged" / (GetParam() + ".1");
+  fs::create_directory(aside.parent_path());
+  fs::rename(store, aside);
+  fs::copy(other / GetParam(), store, fs::copy_options::recursive);
+  for (const fs::path& directory : {node_, store, store / "."}) {
+    const Finished refused = verify(directory);
+    EXPECT_EQ(refused.status, 1) << refused.output;
+    EXPECT_THAT(refused.output, HasSubstr("found another store"));
+  }
+  EXPECT_EQ(verify(aside).status, 0);
+}
+
 TEST_P(DamagedDirectoryTest, SalvageIncludesTheLastAcknowledgedWrite) {
   const Finished salvaged = salvage(cluster_, node_);
   ASSERT_EQ(salvaged.status, 0) << salvaged.output;
