@@ -197,7 +197,7 @@ void StepFaults::break_instance(const Moment& moment) {
   if (!crashable_.includes(hosts)) return;
   for (const PrincipalId node : run_.nodes.running()) {
     if (!hosts.contains(node) || run_.nodes.tables_of(node).instance(victim) == nullptr) continue;
-    run_.narrate(node, "fault: instance " + std::to_string(victim.value) + " is suspended");
+    run_.report_fault(node, "instance " + std::to_string(victim.value) + " is suspended");
     run_.world.submit(node, victim, RequestId{++late_calls_ << 32 | late_request}, port_suspend,
                       SharedBytes{view_of("a simulated fault")});
   }

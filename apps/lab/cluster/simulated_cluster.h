@@ -33,6 +33,8 @@ class ClusterObserver : public WorldObserver {
   virtual void on_rebuilding(PrincipalId /*node*/) {}
   /// A line of the node's log, or of a peer's log about the node.
   virtual void on_logged(PrincipalId /*node*/, const std::string& /*message*/) {}
+  /// A fault that World does not know, such as a full disk, has begun or ended at the node.
+  virtual void on_fault(PrincipalId /*node*/, const std::string& /*what*/) {}
   /// The node has refused to start, or has ended itself.
   virtual void on_exited(PrincipalId /*node*/, const Error& /*reason*/) {}
 };

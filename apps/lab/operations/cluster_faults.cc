@@ -34,7 +34,7 @@ void ClusterFaults::inject(FaultClass fault, PrincipalId node, Duration length) 
     case FaultClass::RestoreDrill:
       if (injected_.contains(fault)) return;
       ++injected_[fault];
-      run_.narrate(node, "fault: a second cluster starts with the same backup directory");
+      run_.report_fault(node, "a second cluster starts with the same backup directory");
       run_other_cluster(run_, {.seed = prng_.next(), .shares_backups = true});
       return;
     case FaultClass::FailedMinority:
@@ -88,7 +88,7 @@ void ClusterFaults::cut_power(FaultClass fault, Duration length) {
 void ClusterFaults::reinstall(PrincipalId node, Duration length) {
   SimulatedMachine& machine = run_.nodes.machine(node);
   if (run_.document == 0 || node.value >= run_.tables.deployment.principals.size()) return;
-  run_.narrate(node, "fault: it is installed from its first bundle");
+  run_.report_fault(node, "it is installed from its first bundle");
   machine.files.document = 0;
   machine.has_first_keys = true;
   end_after(FaultClass::BeyondMinority, length + 3s, [this, node, &machine] {
@@ -110,7 +110,7 @@ void ClusterFaults::fail_disk(PrincipalId node, Duration length) {
     run_.hosts.set_short_of_memory(node, kind == Memory);
   };
   const auto kind = static_cast<Kind>(prng_.below(texts.size()));
-  run_.narrate(node, std::string{"fault: "} + texts.at(kind));
+  run_.report_fault(node, texts.at(kind));
   ++injected_[FaultClass::FailingDisk];
   set(kind);
   if (kind == Hung) run_.world.hang_disk(node, run_.world.now() + length);
@@ -145,12 +145,12 @@ void ClusterFaults::diverge(PrincipalId node) {
     ++injected_[FaultClass::DivergedReplica];
     run_.has_diverged = true;
     run_.hosts.expect_differences();
-    run_.narrate(node, "fault: its replica of " + object.name + " changes in memory");
+    run_.report_fault(node, "its replica of " + object.name + " changes in memory");
   }
 }
 
 void ClusterFaults::stay_away(PrincipalId node, Duration length) {
-  run_.narrate(node, "fault: it stays away");
+  run_.report_fault(node, "it stays away");
   run_.nodes.hold(node, true);
   ++injected_[FaultClass::LongAbsence];
   run_.absent.insert(node);
@@ -183,8 +183,8 @@ void ClusterFaults::misplace_file(PrincipalId node, Duration length) {
   machine.files.has_error = !stays_wrong && edits_prng_.below(is_other ? 4 : 2) == 0;
   machine.lacks_file = !is_other && !machine.files.has_error;
   const std::string other = is_other ? documents[machine.files.document] : "its own";
-  run_.narrate(node, "fault: its file is " + (machine.lacks_file ? "missing" : other) +
-                         (machine.files.has_error ? ", with an erroneous edit" : ""));
+  run_.report_fault(node, "its file is " + (machine.lacks_file ? "missing" : other) +
+                              (machine.files.has_error ? ", with an erroneous edit" : ""));
   has_lasting_wrong_file_ = has_lasting_wrong_file_ || stays_wrong;
   if (is_other && run_.plan.has(FaultClass::Wiped) && prng_.below(2) == 0 &&
       run_.storage.inject(FaultClass::Wiped, node, prng_)) {
@@ -227,7 +227,7 @@ void ClusterFaults::misplace_directory(PrincipalId node, Duration length) {
   }
   const auto other = run_.draw_node(prng_, [&](PrincipalId each) { return each != node; });
   if (!other || !can_spare(node)) return;
-  run_.narrate(node, "fault: it gets the directory of " + run_.name(*other));
+  run_.report_fault(node, "it gets the directory of " + run_.name(*other));
   Disk copy = run_.world.disk(*other);
   copy.crash(prng_, false);
   mount(node, std::move(copy), length);
@@ -261,7 +261,7 @@ void ClusterFaults::mount_other_cluster(PrincipalId node, Duration length, bool 
   if (disks.empty())
     disks = run_other_cluster(run_, {.seed = prng_.next(), .applies_files = has_applied});
   if (disks[node.value].synced() == 0) return;
-  run_.narrate(node, "fault: it gets its directory from another cluster");
+  run_.report_fault(node, "it gets its directory from another cluster");
   mount(node, disks[node.value], length);
 }
 
@@ -290,7 +290,7 @@ void ClusterFaults::rebuild_plugin(PrincipalId node) {
   for (PrincipalId each{0}; each.value < run_.world.nodes_count(); ++each.value)
     run_.nodes.machine(each).files.build.is_altered = true;
   ++injected_[FaultClass::RebuiltPlugin];
-  run_.narrate(node, "fault: the plugins are rebuilt under the same version");
+  run_.report_fault(node, "the plugins are rebuilt under the same version");
   run_.nodes.stop(node, true);
 }
 

@@ -20,8 +20,8 @@ class FailedMinority final : public Workload {
 
   void on_calm() override { poll(); }
 
-  void on_logged(PrincipalId node, const std::string& message) override {
-    if (blocked_log_ == node && !message.starts_with("fault: ") && run_.world.alive(node) &&
+  void on_logged(PrincipalId node, const std::string& /*message*/) override {
+    if (blocked_log_ == node && run_.world.alive(node) &&
         run_.simulator.options().operator_mutation == OperatorMutation::LogBlocksNode)
       run_.world.pause(node, deadline_ + 1s);
   }
@@ -99,7 +99,7 @@ class FailedMinority final : public Workload {
       for (const PrincipalId node : minority.members()) give_trouble(node);
       for (const PrincipalId node : cuts_power ? all : std::vector<PrincipalId>{}) cut_power(node);
       blocked_log_ = all[prng_.below(all.size())];
-      run_.narrate(*blocked_log_, "fault: nobody reads its log");
+      run_.report_fault(*blocked_log_, "nobody reads its log");
       counts_from_ = run_.hosts.true_time() + trouble_notice_time;
     });
   }
@@ -116,7 +116,7 @@ class FailedMinority final : public Workload {
                                 run_.storage.without(node) != Redundancy::Enough ||
                                 !run_.storage.inject(FaultClass::Wiped, node, prng_)))
       trouble = Off;
-    run_.narrate(node, std::string{"fault: "} + texts.at(trouble));
+    run_.report_fault(node, texts.at(trouble));
     troubles_[node] = trouble;
     run_.nodes.machine(node).is_disk_full = trouble == FullDisk;
     run_.nodes.machine(node).data.fail_writes(trouble == ReadOnlyDisk);
@@ -159,7 +159,7 @@ class FailedMinority final : public Workload {
     stage_ = Stage::Checking;
     blocked_log_.reset();
     for (const auto& [node, trouble] : troubles_) {
-      run_.narrate(node, "fault: its trouble ends");
+      run_.report_fault(node, "its trouble ends");
       run_.nodes.machine(node).is_disk_full = false;
       run_.nodes.machine(node).data.fail_writes(false);
       if (trouble == HungDisk) {

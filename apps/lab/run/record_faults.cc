@@ -137,7 +137,7 @@ class RecordFaults final : public Workload {
       return put_back(node, injury);
     injuries_[node].push_back(injury);
     ++run_.notes[injury.after ? "record_damaged" : "record_removed"];
-    run_.narrate(node, "fault: " + path + (injury.after ? " is damaged" : " is removed"));
+    run_.report_fault(node, path + (injury.after ? " is damaged" : " is removed"));
   }
 
   std::optional<StoredFile> draw_damage(const StoredFile& file) {

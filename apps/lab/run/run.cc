@@ -219,9 +219,11 @@ class Run final : private ClusterObserver {
   }
   void on_rebuilding(PrincipalId node) override { storage_.on_loss(node, DataLoss::Unbounded); }
 
+  void on_fault(PrincipalId node, const std::string& what) override {
+    if (run_.script != nullptr || is_calm_) last_fault_at_ = world_.now();
+    on_logged(node, "fault: " + what);
+  }
   void on_logged(PrincipalId node, const std::string& message) override {
-    if ((run_.script != nullptr || is_calm_) && message.starts_with("fault: "))
-      last_fault_at_ = world_.now();
     if (simulator_.options().keeps_log)
       report_.log.push_back(std::to_string(world_.now() / 1ms) + " ms, " + run_.name(node) + ": " +
                             message);

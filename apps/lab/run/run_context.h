@@ -61,6 +61,9 @@ struct RunContext {
   void narrate(PrincipalId node, const std::string& what) const {
     nodes.notify(&ClusterObserver::on_logged, node, what);
   }
+  void report_fault(PrincipalId node, const std::string& what) const {
+    nodes.notify(&ClusterObserver::on_fault, node, what);
+  }
   Duration ticks(std::uint32_t count) const { return plan.tick * std::int64_t{count}; }
 
   std::vector<std::reference_wrapper<const InstanceRoute>> objects() const;

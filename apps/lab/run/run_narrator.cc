@@ -116,9 +116,11 @@ void RunNarrator::on_crashed(PrincipalId node) {
 }
 
 void RunNarrator::on_logged(PrincipalId node, const std::string& message) {
-  constexpr std::string_view fault = "fault: ";
-  add(node, {.title = message.starts_with(fault) ? "suffers " + message.substr(fault.size())
-                                                 : "logs: " + message});
+  add(node, {.title = "logs: " + message});
+}
+
+void RunNarrator::on_fault(PrincipalId node, const std::string& what) {
+  add(node, {.title = "suffers " + what});
 }
 
 void RunNarrator::on_exited(PrincipalId node, const Error& reason) {

@@ -24,6 +24,7 @@ class RunNarrator final : public ClusterObserver {
   void on_step_durable(PrincipalId node) override;
   void on_crashed(PrincipalId node) override;
   void on_logged(PrincipalId node, const std::string& message) override;
+  void on_fault(PrincipalId node, const std::string& what) override;
   void on_exited(PrincipalId node, const Error& reason) override;
   void on_alarm(std::uint64_t token) override;
   /// Ends the story.

@@ -130,8 +130,8 @@ bool StorageFaults::wipe(PrincipalId node) {
 
 void StorageFaults::replace(PrincipalId node, Disk disk) {
   cluster_.kill(node);
-  cluster_.notify(&ClusterObserver::on_logged, node,
-                  "fault: its store keeps " + std::to_string(disk.synced()) + " of " +
+  cluster_.notify(&ClusterObserver::on_fault, node,
+                  "its store keeps " + std::to_string(disk.synced()) + " of " +
                       std::to_string(world_.disk(node).synced()) +
                       (disk.loss() == DataLoss::None ? " batches" : " batches, and shows damage"));
   on_loss(node, disk.loss(), witnesses_of(node, disk) | knowing_gateways(node, disk));
