@@ -8,6 +8,7 @@
 #include <map>
 
 #include "apps/kv/session_host.h"
+#include "apps/service/object_service.h"
 
 namespace parley::resp {
 
@@ -24,6 +25,11 @@ class StoppedPeers {
  private:
   std::map<PrincipalId, Duration> skipped_at_;
 };
+
+/// Whether a command that controls clients may succeed without the confirmation of the `stopped`
+/// nodes. `peers` are all other nodes that have a Redis port.
+bool can_skip_stopped(const ObjectService& service, InstanceId object, const Words& command,
+                      const PrincipalSet& peers, const PrincipalSet& stopped);
 
 bool is_fence(const Words& question);
 /// Returns the number of clients that it has disconnected.

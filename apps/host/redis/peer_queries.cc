@@ -7,9 +7,7 @@
 #include "apps/host/os/log.h"
 #include "apps/kv/client_control.h"
 #include "apps/kv/command_words.h"
-#include "core/api/configuration.h"
 #include "core/api/valkey_compatibility.h"
-#include "core/kernel/wires.h"
 
 namespace parley::resp {
 namespace {
@@ -54,32 +52,18 @@ PrincipalSet PeerQueries::reachable() const {
   return linked;
 }
 
-/// Whether these nodes could serve the instance, with the help of members that are never asked.
-bool PeerQueries::may_serve_apart(const PrincipalSet& nodes, InstanceId instance) const {
-  const SharedMembership membership = parts_.objects.driver().membership(instance);
-  const ObjectEntry* const object = parts_.tables.deployment.object(instance);
-  if (membership == nullptr || object == nullptr) return true;
-  const PrincipalSet& members = membership->members;
-  const Wire* const master = wire_from(port_configuration, object->wires);
-  return !peers().includes(members - PrincipalSet{parts_.self}) ||
-         2 * (nodes & members).size() >= members.size() ||
-         (master != nullptr && may_serve_apart(nodes, master->to));
-}
-
-/// Programs of release 0.3.0 expect a count from KILL and UNBLOCK while a node is down, and it is
-/// true without that node. The OK of a pause would not be, because the node may return at any time.
 PrincipalSet PeerQueries::skip_stopped(const Words& command) {
-  const bool kills = equal_words(command[1], "KILL");
-  if (!kills && !equal_words(command[1], "UNBLOCK")) return {};
   PrincipalSet stopped;
   peers().for_each([&](PrincipalId peer) {
     if (!parts_.links.hears(peer) && parts_.links.statistics().peers[peer.value].is_stopped)
       stopped.insert(peer);
   });
-  if (!facts_.has_object() || may_serve_apart(stopped, facts_.instance)) return {};
+  if (!facts_.has_object() ||
+      !can_skip_stopped(parts_.objects, facts_.instance, command, peers(), stopped))
+    return {};
   if (rounds_.empty() && stopped_.empty()) timer_.start_after(peer_deadline_interval);
   // Every node that is asked does this, because the caller's may fail before the peer returns.
-  if (kills && !facts_.like_valkey)
+  if (equal_words(command[1], "KILL") && !facts_.like_valkey)
     stopped_.note_skipped(stopped, SteadyClock::now().time_since_epoch());
   return stopped;
 }

@@ -70,7 +70,6 @@ class PeerQueries {
 
   /// The peers that have a link. It dials the others.
   PrincipalSet reachable() const;
-  bool may_serve_apart(const PrincipalSet& nodes, InstanceId instance) const;
   /// Returns the peers that need not confirm a command, and remembers to fence them.
   PrincipalSet skip_stopped(const Words& command);
   void fence_returned();

@@ -205,7 +205,8 @@ void RedisWorkload::on_booted(PrincipalId node) {
   };
   ports_.try_emplace(node, hosts_.service(node), entry->instance, request_timeout(), prng_.next(),
                      check);
-  ports_.at(node).set_peers(ports_);
+  nodes_with_ports_.insert(node);
+  ports_.at(node).set_peers(ports_, nodes_with_ports_);
   if (!entry->is_byzantine()) return ports_.at(node).check_against({});
   ports_.at(node).check_against(
       [this, node, id = entry->instance, members = entry->membership.members]() -> const Object* {

@@ -119,6 +119,7 @@ class RedisWorkload {
   std::vector<void (*)(RedisWorkload&)> mix_;
   std::uint64_t quota_;
   Prng prng_;
+  PrincipalSet nodes_with_ports_;
   std::map<PrincipalId, SimulatedPort> ports_;
   std::deque<SimulatedClient> clients_;
   std::deque<std::pair<Words, Audit>> audits_;

@@ -6,6 +6,7 @@
 #include "apps/kv/client_control.h"
 #include "apps/kv/replica_queries.h"
 #include "apps/kv/served_by_node.h"
+#include "apps/kv/stopped_peers.h"
 
 namespace parley::resp {
 namespace {
@@ -111,12 +112,22 @@ std::shared_ptr<SimulatedLink> SimulatedPort::accept(SimulatedLink::Output outpu
 void SimulatedPort::ask_peers(const Words& question, Duration timeout, const Ask::Done& done) {
   constexpr Duration round_trip = 5ms;
   const auto answers = std::make_shared<CommandReply::Array>();
+  const PrincipalSet peers = *nodes_with_ports_ - PrincipalSet{objects_.self()};
+  PrincipalSet stopped = peers;
   for (auto& [node, port] : *ports_) {
     if (&port == this) continue;
+    stopped.erase(node);
     answers->push_back(unconfirmed_by(port.facts_.node));
     if (prng_.below(4) == 0) continue;
     port.driver_.post([&peer = port, question, answers, index = answers->size() - 1] {
       (*answers)[index] = answer_peer(peer.facts_, peer, question);
+    });
+  }
+  if (controls_clients(question) &&
+      (facts_.like_valkey ||
+       !can_skip_stopped(objects_, facts_.instance, question, peers, stopped))) {
+    stopped.for_each([&](PrincipalId node) {
+      answers->push_back(unconfirmed_by(objects_.tables().name_of(node)));
     });
   }
   question_timers_.push_back(driver_.make_timer([answers, done] {

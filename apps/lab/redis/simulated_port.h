@@ -74,8 +74,11 @@ class SimulatedPort final : public ClientServices {
   void set_limits(const RequestLimits& limits) { facts_.limits = limits; }
 
   /// `ports` has this one too, and outlives it. Questions reach them without the modelled network,
-  /// but a quarter is lost.
-  void set_peers(std::map<PrincipalId, SimulatedPort>& ports) { ports_ = &ports; }
+  /// but a quarter is lost. `nodes` outlives it too, and includes those whose ports have crashed.
+  void set_peers(std::map<PrincipalId, SimulatedPort>& ports, const PrincipalSet& nodes) {
+    ports_ = &ports;
+    nodes_with_ports_ = &nodes;
+  }
 
   bool has_peers() override { return ports_ != nullptr; }
   void ask_peers(const Words& question, Duration timeout, const Ask::Done& done) override;
@@ -99,6 +102,7 @@ class SimulatedPort final : public ClientServices {
   /// The parked clients that the replica could serve at the last check, and their calls until then.
   std::map<std::uint64_t, std::uint64_t> servable_;
   std::map<PrincipalId, SimulatedPort>* ports_ = nullptr;
+  const PrincipalSet* nodes_with_ports_ = nullptr;
   std::vector<std::unique_ptr<ServiceDriver::Timer>> question_timers_;
   std::uint64_t last_id_ = 0;
   std::shared_ptr<bool> crashed_with_pops_ = std::make_shared<bool>(false);
