@@ -127,7 +127,7 @@ void SimulatedPort::ask_peers(const Words& question, Duration timeout, const Ask
       (facts_.like_valkey ||
        !can_skip_stopped(objects_, facts_.instance, question, peers, stopped))) {
     stopped.for_each([&](PrincipalId node) {
-      answers->push_back(unconfirmed_by(objects_.tables().name_of(node)));
+      answers->push_back(unconfirmed_by(objects_.tables().deployment.principals[node.value].name));
     });
   }
   question_timers_.push_back(driver_.make_timer([answers, done] {
