@@ -59,6 +59,21 @@ ROLE Node : N {
 INVARIANT Bounded == FORALL n IN N : Node[n].count <= LIMIT * 2;
 INVARIANT Near == FORALL a IN N, b IN N : Node[a].count <= Node[b].count + LIMIT * 2;
 """
+BULK = """ADO Heap { shared Nat puts := 0; method put(Seq<Bytes> all) { puts := puts + 1; } }
+DApp Bulk(heap: Heap) {
+  proc put(Bytes x, Nat times) {
+    Bool done := FALSE;
+    while (NOT done) {
+      heap.pull();
+      for i in 1..times {
+        heap.put(<<x, x, x, x, x, x, x, x, x, x, x, x, x, x, x, x, x, x, x, x>>);
+      }
+      pushed := heap.push();
+      done := pushed.status == Ok;
+    }
+  }
+}
+"""
 
 
 def legs(out: int, back: int, back_source: str = "trip.ado") -> str:
@@ -113,6 +128,12 @@ class ProofTest(HostsTest):
             self.hosts.served = served
             with self.subTest(text):
                 self.assertRegex(self.run_on("config check", tables, status=status), text)
+        self.run_on("config check", trip)
+        for flags in list[str](), ["--file-only"]:
+            words = [str(BUILD / "bin/parley"), "config", "check", "kv.toml", "--json", *flags]
+            done = subprocess.run(words, cwd=self.hosts.home(0), capture_output=True, text=True)
+            self.assertEqual(json.loads(done.stdout), [])
+            self.assertIn("not checked: a proof of DApp 'trip' assumes", done.stderr)
         self.run_on("config check", tally(0), "--file-only", status=78)
         self.hosts.deployment = ", founding = 'never'"
         self.assertIn("warning[D0091]", self.run_on("config check", tally(0), "--file-only"))
@@ -160,6 +181,21 @@ class ProofTest(HostsTest):
         self.assertIn("Revision 1 is applied", output)
         twin = legs(2, 2) + dapp("Trip") + dapp("Trip", name="twin") + tally(2)
         self.assertIn("DApp 'twin' would violate", self.run_on("plan", twin, status=78))
+
+    def test_a_dapp_names_what_is_wrong_with_a_call(self) -> None:
+        hosts = self.hosts
+        self.put("trip.ado", BULK)
+        hosts.tables = table("heap", "{ source = 'trip.ado' }") + dapp("Bulk", "heap = 'heap'")
+        hosts.served = ["bulk"]
+        hosts.begin()
+        hosts.expect(0, "PARLEY.CALL bulk put x 2", "OK")
+        self.assertIn("type Nat, found '-5'", str(ask(hosts.ports[0], "PARLEY.CALL bulk put x -5")))
+        for size, times, text in (
+            (60_000, 1, r"a method of 12\d{5} bytes exceeds the limit of \d+ bytes"),
+            (50_000, 9, "the methods of the branch would exceed 8 MiB"),
+        ):
+            reply = ask(hosts.ports[0], f"PARLEY.CALL bulk put {'x' * size} {times}")
+            self.assertRegex(str(reply), f"heap.put.* was rejected: {text}")
 
 
 class ChangeTest(HostsTest):

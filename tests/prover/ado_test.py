@@ -135,6 +135,19 @@ class AdoTest(unittest.TestCase):
         self.assertIn("G", report["not_covered"])
         self.assertIn("example.ado:3", " ".join(report["assumptions"]))
 
+    def test_shared_constants_are_assumed_equal(self) -> None:
+        file = self.write("""
+          CONSTANT Nat LIMIT = 2;
+          CONSTANT Nat OWN = 2;
+          ADO A { shared Nat n := 0; method f() { n := LIMIT; } }
+          ADO B { shared Nat n := 0; method f() { n := OWN; } }
+          DApp Two(a: A, b: A, c: B) { proc p() { a.f()!; } INVARIANT I == b.n == 0; }
+          DApp One(a: A, c: B) { proc p() { a.f()!; } INVARIANT I == c.n == 0; }""")
+        shared = {report["program"]: [line for line in report["assumptions"] if "same" in line]
+                  for report in prove(file)[1]}
+        self.assertEqual(
+            shared, {"Two": ["all parts and procedures have the same value of LIMIT"], "One": []})
+
     def test_refusals_name_the_line(self) -> None:
         for body, claim, construct in cases.REFUSED:
             file = self.write(cases.SOURCE.format(body=body, claim=claim))

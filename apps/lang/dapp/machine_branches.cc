@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "apps/lang/dapp/machine.h"
+#include "core/objects/large_values.h"
 #include "core/objects/session_object.h"
 
 namespace parley::dapp {
@@ -22,6 +23,15 @@ void DAppMachine::pull(RunningCall& call, PrincipalId node, Effects& effects) {
 }
 
 void DAppMachine::invoke(RunningCall& call, Stage stage, ByteView method, Effects& effects) {
+  Bytes logged = plain_method(method);
+  // A backend would answer Stale, which tells the procedure to try again.
+  if (logged.size() > logged_method_size_max) {
+    return stop(call,
+                call.step().text + " was rejected: a method of " + std::to_string(logged.size()) +
+                    " bytes exceeds the limit of " + std::to_string(logged_method_size_max) +
+                    " bytes for one invoke",
+                effects);
+  }
   const auto found = call.branches.find(call.at.object);
   if (found == call.branches.end()) return skip(call, effects);
   OpenBranch& branch = found->second;
@@ -30,7 +40,7 @@ void DAppMachine::invoke(RunningCall& call, Stage stage, ByteView method, Effect
       {.port = port_invoke,
        .branch = branch.id,
        .number = ++branch.requests,
-       .value = encode_call(InvokeCall{branch.id, plain_method(method), wants_result})},
+       .value = encode_call(InvokeCall{branch.id, std::move(logged), wants_result})},
       effects);
 }
 
@@ -111,6 +121,12 @@ std::optional<PrincipalId> DAppMachine::next_node_to_pull(const RunningCall& cal
 }
 
 void DAppMachine::on_invoked(RunningCall& call, const Outcome& outcome, Effects& effects) {
+  // The value says why no attempt can succeed. Only its first sentence is true of a procedure.
+  if (outcome.kind == OutcomeKind::Stale && !outcome.value.empty()) {
+    const std::string why{text_of(outcome.value)};
+    return stop(call, call.step().text + " was rejected: " + why.substr(0, why.find(". ")),
+                effects);
+  }
   const auto found = call.branches.find(call.at.object);
   if (outcome.kind != OutcomeKind::Ok || found == call.branches.end()) {
     // The backend may still hold the earlier methods, which must not commit without this one.

@@ -150,7 +150,11 @@ class ValueReader {
   }
   void report(const std::string& expected) {
     failed_ = true;
-    const Token& found = peek();
+    Token found = peek();
+    if (found.is("-") && tokens_[at_ + 1].kind == TokenKind::Integer) {
+      found.text += tokens_[at_ + 1].text;
+      found.span.end = tokens_[at_ + 1].span.end;
+    }
     diagnostics_.error("M0191", found.span,
                        "expected " + expected + ", found " +
                            (found.kind == TokenKind::End    ? std::string{"the end"}
@@ -177,11 +181,13 @@ class ValueReader {
   }
 
   Value number(const Type& type) {
-    const bool negative = accept("-");
-    if (peek().kind != TokenKind::Integer) return fail(type);
-    const std::int64_t digits = std::stoll(peek().text);
+    const bool negative = peek().is("-");
+    const Token& written = tokens_[negative ? at_ + 1 : at_];
+    if (written.kind != TokenKind::Integer) return fail(type);
+    const std::int64_t digits = std::stoll(written.text);
     const Value value{negative ? -digits : digits};
     if (clamped(type, value)) return fail(type);
+    accept("-");
     take();
     return value;
   }

@@ -3,10 +3,13 @@
 
 #include <algorithm>
 #include <iterator>
+#include <map>
 #include <set>
 
 #include "apps/lang/ado/front/tree.h"
+#include "apps/lang/ado/meaning.h"
 #include "apps/lang/ado/model/model.h"
+#include "apps/text/comma_separated.h"
 #include "apps/text/suggestion.h"
 
 namespace parley {
@@ -31,6 +34,29 @@ std::vector<std::string> unused_generics(const ado::CompiledSource& source) {
       names.push_back(declared.name.text);
   }
   return names;
+}
+
+/// The model has one value for each constant, whereas a deployment sets it for each object.
+void assume_equal_constants(const ado::Module& module, const ado::DApp& dapp,
+                            ado::ProofModel& model) {
+  if (dapp.is_generated) return;
+  std::map<std::uint32_t, int> users;
+  for (const ado::Part& part : dapp.parts) {
+    const std::uint32_t role = module.objects[part.object].role;
+    for (const std::uint32_t constant : ado::used_constants(module.program, {&role, 1}))
+      users[constant] += part.is_list ? 2 : 1;
+  }
+  std::vector<std::uint32_t> roles;
+  roles.reserve(dapp.procedures.size());
+  for (const ado::Procedure& procedure : dapp.procedures) roles.push_back(procedure.role);
+  for (const std::uint32_t constant : ado::used_constants(module.program, roles)) ++users[constant];
+  std::vector<std::string> shared;
+  for (const auto& [constant, count] : users) {
+    if (count > 1) shared.push_back(module.program.constants[constant].name);
+  }
+  if (shared.empty()) return;
+  model.assumptions.push_back("all parts and procedures have the same value of " +
+                              comma_separated(shared));
 }
 
 }  // namespace
@@ -74,6 +100,7 @@ AdoSubjects select_subjects(const ado::CompiledSource& source, ado::Lemmas lemma
       continue;
     }
     ado::ProofModel model = ado::build_proof_model(module, dapp, lemmas[i], proves_refinement);
+    assume_equal_constants(module, dapp, model);
     model.uncovered.insert(model.uncovered.begin(), uncovered.begin(), uncovered.end());
     result.subjects.push_back({std::move(model)});
   }

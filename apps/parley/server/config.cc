@@ -62,6 +62,8 @@ void print_valid(const std::string& file, const Deployment& deployment) {
              deployment.dapps.empty() ? "" : ", " + quantity(deployment.dapps.size(), "DApp"));
 }
 
+/// With --json the notes go to stderr too, because scripts take any element of the array for a
+/// problem of the file.
 void note_unchecked(const ProofAssumptions* assumptions) {
   if (assumptions == nullptr) return;
   for (const std::string& paragraph : assumptions->unchecked())
@@ -73,9 +75,8 @@ int check_file(const ConfigOptions& options) {
   report_violations(reading, true);
   say_what_is_wrong(reading.diagnostics, reading.sources, options.json);
   if (!reading.ok()) return exit_code_of(reading);
-  if (options.json) return exit_code::ok;
   note_unchecked(reading.assumptions.get());
-  print_valid(options.file, *reading.deployment);
+  if (!options.json) print_valid(options.file, *reading.deployment);
   return exit_code::ok;
 }
 
@@ -140,21 +141,21 @@ int check_as_run(const ConfigOptions& options) {
   if (const Status runs = check_start(options, opened, startup); !runs) {
     return fail(exit_code::configuration, runs.error().message, options.json);
   }
-  if (options.json) {
-    fmt::print("{}", opened.warnings_json);
-    return exit_code::ok;
-  }
   for (const std::string& warning : startup_warnings(opened, startup.local_nodes)) {
     fmt::print(stderr, "warning: {}\n", warning);
   }
-  note_founding_by_majority(opened);
-  note_earlier_call_limit(options, opened.deployment);
+  if (!options.json) note_founding_by_majority(opened);
+  if (!options.json) note_earlier_call_limit(options, opened.deployment);
   if (!nodes) {
     fmt::print(stderr,
                "not checked: the addresses, keys and data directory of each node; "
                "add --node NAME on its machine\n");
   }
   note_unchecked(opened.assumptions.get());
+  if (options.json) {
+    fmt::print("{}", opened.warnings_json);
+    return exit_code::ok;
+  }
   print_valid(options.file, opened.deployment);
   fmt::print("{}", profiles_text(opened.deployment, *opened.catalogue));
   return exit_code::ok;

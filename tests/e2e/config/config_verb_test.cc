@@ -69,7 +69,7 @@ TEST(ConfigVerbTest, AcceptsEveryShippedDeployment) {
     ++count;
     const Finished run = run_parley("config check " + entry.path().string());
     EXPECT_EQ(run.status, 0) << run.output;
-    const Finished json = run_parley("config check --json " + entry.path().string());
+    const Finished json = run_parley("config check --json " + entry.path().string(), "");
     // Some examples keep their data in memory on purpose.
     for (const Json& warning : Json::parse(json.output)) {
       EXPECT_TRUE(contains(warning["message"], "store 'memory' is not durable")) << warning;
@@ -143,7 +143,7 @@ TEST_F(DeploymentCopyTest, CheckStatesToleranceAndLimitsAndWarnsOfSettings) {
     EXPECT_EQ(run.status, 0);
     EXPECT_TRUE(contains(run.output, each.text)) << run.output;
     std::string codes;
-    for (const Json& warning : Json::parse(run_parley("config check --json " + file).output)) {
+    for (const Json& warning : Json::parse(run_parley("config check --json " + file, "").output)) {
       codes += warning["code"].get<std::string>();
     }
     EXPECT_EQ(codes, each.code) << run.output;

@@ -41,6 +41,7 @@ TEST_F(WordsTest, WhatIsWrittenIsReadAgain) {
 TEST_F(WordsTest, AFaultSaysWhatWasExpected) {
   EXPECT_EQ(again("cal(\"x\")"), "expected 'call' or 'all', found 'cal'");
   EXPECT_EQ(again("call(7)"), "expected a value of type Bytes, found '7'");
+  EXPECT_EQ(again("call(-7)"), "expected a value of type Bytes, found '-7'");
   EXPECT_EQ(again("call()"), "expected a value of type Bytes, found ')'");
   EXPECT_EQ(again("call(\"x\") more"), "expected nothing more, found 'more'");
   EXPECT_EQ(again("call(\"x\""), "expected ')', found the end");
