@@ -6,6 +6,7 @@
 #include "apps/assembly/runners/role_succession.h"
 #include "core/kernel/log_entry.h"
 #include "core/kernel/open_membership.h"
+#include "core/pool/role_machine.h"
 
 namespace parley {
 namespace {
@@ -105,6 +106,16 @@ Result<Recovered> ProgramUpgrade::carry(const Recovered& log, const Machine* run
   if (!carried) return refuse("component " + now.component.name + " rejects the stored snapshot");
   carried->snapshot_index = LogIndex{last_of(log).value + 1};
   return with_publications(*std::move(carried), own, ended);
+}
+
+std::optional<Bytes> variables_of_program(const Machine* machine, PrincipalId self) {
+  const auto* const program = dynamic_cast<const RoleMachine*>(machine);
+  if (program == nullptr) return std::nullopt;
+  Bytes bytes;
+  StateWriter out{bytes};
+  out.varint(self.value);
+  program->role().encode(out);
+  return bytes;
 }
 
 std::vector<InstanceId> upgraded_programs(const Tables& running, const Tables& next,

@@ -29,6 +29,9 @@ struct ProgramUpgrade {
   Result<Recovered> carry(const Recovered& log, const Machine* running) const;
 };
 
+/// As ProofAssumptions::Running::state. Nullopt unless the machine plays a role of a program.
+std::optional<Bytes> variables_of_program(const Machine* machine, PrincipalId self);
+
 /// The programs that the node runs under both tables, with other code under the second.
 std::vector<InstanceId> upgraded_programs(const Tables& running, const Tables& next,
                                           PrincipalId self);

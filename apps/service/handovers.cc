@@ -175,6 +175,31 @@ HandoverProgress Handovers::progress(InstanceId successor) const {
   return {is_alone ? HandoverPhase::Opened : HandoverPhase::Waiting};
 }
 
+void Handovers::read_sealed_state(InstanceId successor,
+                                  std::function<void(std::optional<Bytes>)> done) {
+  constexpr Duration timeout = 5s;
+  const InstanceId source = runs_.at(successor).source;
+  if (service_.driver().suspension(source) != nullptr) return done(std::nullopt);
+  const std::shared_ptr<SessionObject> copy =
+      dynamic_cast<const HandoverObject&>(*service_.tables().initial_state(source)).plain_copy();
+  const auto take = [copy, report = std::move(done)](const std::optional<SharedBytes>& answer) {
+    const auto value = answer ? resp::value_if(CallResultKind::Ok, answer->view()) : std::nullopt;
+    const std::optional<HandoverResult> result =
+        value ? decode_handover_result(*value) : std::nullopt;
+    if (!result || !result->is_accepted || result->status.stage != HandoverStage::Sealed)
+      return report(std::nullopt);
+    Reader part{result->data};
+    const bool is_whole = part.bytes().empty();
+    std::optional<Bytes> state;
+    if (is_whole && copy->restore(part.rest())) copy->inner().snapshot(state.emplace());
+    report(std::move(state));
+  };
+  const Bytes method = encode_handover_method({HandoverStep::ReadBase, successor});
+  service_.driver().request(source, port_engine_unwrapped,
+                            resp::encode_call_of_parts(true, timeout, method, {}),
+                            timeout + handover_request_grace, take);
+}
+
 void Handovers::step(InstanceId successor) {
   Run& run = runs_.at(successor);
   if (!is_running_ || run.is_calling) return;
@@ -314,13 +339,16 @@ std::shared_ptr<const void> Handovers::use(InstanceId instance) {
   return token;
 }
 
+bool Handovers::is_in_use(InstanceId instance) const {
+  const auto token = uses_.find(instance);
+  return token != uses_.end() && token->second.use_count() > 1;
+}
+
 bool Handovers::is_drained(InstanceId source) const {
   const InstanceRoute* const route = service_.tables().instance(source);
   if (route == nullptr || !route->hosts.contains(service_.self())) return true;
-  const auto token = uses_.find(source);
   // A node that does not host the successor has nowhere to move its clients.
-  if (serving(source) != source && token != uses_.end() && token->second.use_count() > 1)
-    return false;
+  if (serving(source) != source && is_in_use(source)) return false;
   return std::ranges::any_of(runs_, [&](const auto& each) {
     const Run& run = each.second;
     return run.source == source && run.released_at &&

@@ -7,6 +7,7 @@
 
 #include <deque>
 #include <map>
+#include <set>
 
 #include "apps/service/background_work.h"
 #include "apps/service/handover/mover.h"
@@ -39,6 +40,12 @@ class Handovers {
   /// Precondition: some node has seen the successor opened.
   void set_opened(InstanceId successor);
   HandoverProgress progress(InstanceId successor) const;
+  /// Asks the source for the snapshot of the object that it gives to the successor. `done` gets
+  /// nullopt if that fails. Precondition: the object is copied as one snapshot.
+  void read_sealed_state(InstanceId successor, std::function<void(std::optional<Bytes>)> done);
+  /// New calls to these DApps wait, because a change checks or hands over their parts.
+  void hold_calls(std::set<InstanceId> dapps) { held_dapps_ = std::move(dapps); }
+  bool holds_calls(InstanceId instance) const { return held_dapps_.contains(instance); }
   /// The observer is called after each answered call of this node's movers.
   void observe(Observer observer) { observer_ = std::move(observer); }
 
@@ -60,6 +67,7 @@ class Handovers {
 
   /// Marks the instance as in use while the result lives.
   std::shared_ptr<const void> use(InstanceId instance);
+  bool is_in_use(InstanceId instance) const;
   /// Whether no call, blocked client or subscriber of this node needs a released source any more.
   bool is_drained(InstanceId source) const;
   /// Where a reader of the source's events continues at the successor. nullopt: this node has not
@@ -101,6 +109,7 @@ class Handovers {
   std::uint64_t generation_ = 0;
   std::deque<std::pair<InstanceId, Branch>> branches_;  ///< The latest that were pulled.
   std::map<InstanceId, std::shared_ptr<const void>> uses_;
+  std::set<InstanceId> held_dapps_;
   std::unique_ptr<ServiceDriver::Timer> dapp_timer_;
   std::unique_ptr<ServiceDriver::Timer> reopen_timer_;
 };

@@ -267,6 +267,11 @@ void ObjectService::advance(const SharedPending& pending, Duration now, bool has
   if (const char* const why = outage_of(request, pending->call.mode)) {
     return answer_soon(pending, refusal_of(request, why));
   }
+  if (handovers_->holds_calls(request.instance)) {
+    pending->use.reset();  // The change waits only for procedures that have begun.
+    if (left > now - pending->since) return hold(pending);  // A later start might be cut short.
+    return answer_soon(pending, refusal_of(request, "the DApp is waiting for `parley apply`"));
+  }
   if (left < call_timeout_min) {
     const char* const why =
         pending->deferred_since ? "a blocked client has not yet taken its element" : "no quorum";

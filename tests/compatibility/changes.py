@@ -10,6 +10,7 @@ import pty
 import shutil
 import socket
 import subprocess
+from concurrent.futures import ThreadPoolExecutor, wait
 
 from hosts import BUILD, ROOT, HostsTest, run_tests, table
 from servers import HOST, Reply, ask, wait_until
@@ -59,6 +60,13 @@ ROLE Node : N {
 INVARIANT Bounded == FORALL n IN N : Node[n].count <= LIMIT * 2;
 INVARIANT Near == FORALL a IN N, b IN N : Node[a].count <= Node[b].count + LIMIT * 2;
 """
+# The first node that gets the limit 0 makes the others count.
+ECHO = TALLY.replace("ROLE", "RECORD Ping { Nat limit; } KEY (ISSUER, limit)\nROLE").replace(
+    "  TRANSITION", """  TRANSITION Tell ON RECOVER @@{ PUBLISH [ME, N, NOONE] Ping(LIMIT); @@}
+  TRANSITION Hear WHEN [n: N == 1, ME, NOONE] Ping {{ limit == 0; }} @@{
+    IF count < LIMIT * 2 { count <- count + 1; }
+  @@}
+  TRANSITION""")
 BULK = """ADO Heap { shared Nat puts := 0; method put(Seq<Bytes> all) { puts := puts + 1; } }
 DApp Bulk(heap: Heap) {
   proc put(Bytes x, Nat times) {
@@ -84,6 +92,17 @@ def legs(out: int, back: int, back_source: str = "trip.ado") -> str:
 def dapp(use: str, parts: str = "out = 'out', back = 'back'", name: str = "") -> str:
     return (f"[[dapp]]\nname = '{name or use.lower()}'\nsource = 'trip.ado'\nuse = '{use}'\n"
             f"parts = {{ {parts} }}\n")
+
+
+def solo(seats: int) -> str:
+    kind = f"{{ source = 'trip.ado', ado = 'Leg', SEATS = {seats} }}"
+    return table("solo", kind) + dapp("Single", "leg = 'solo'")
+
+
+def spare(backend: str) -> str:
+    """An object on r3 alone. It is not the first one, whose members vote on the first revision."""
+    on_r3 = table("spare", "'register'", f"'{backend}'").replace("'replicas'", "['r3']")
+    return table("voters", "'register'") + on_r3
 
 
 def tally(limit: int) -> str:
@@ -177,10 +196,69 @@ class ProofTest(HostsTest):
             hosts.expect(0, f"PARLEY.CALL ID alice {sequence} trip book", "OK")
         output = self.run_on("apply", legs(2, 2) + dapp("Trip") + tally(2))
         self.assertIn("DApp 'trip' already violates INVARIANT BothLegs", output)
-        self.assertIn("not checked: what calls do to object 'back'", output)
         self.assertIn("Revision 1 is applied", output)
         twin = legs(2, 2) + dapp("Trip") + dapp("Trip", name="twin") + tally(2)
         self.assertIn("DApp 'twin' would violate", self.run_on("plan", twin, status=78))
+
+    def expect_abandoned(self, tables: str, backend: str, name: str, step: str) -> None:
+        """The change waits for r3, and meanwhile clients book three seats, where it allows two."""
+        hosts, seen = self.hosts, len(self.hosts.log(0))
+        hosts.kill(3)
+        self.run_on("apply", spare(backend) + tables, "--without", "r3", "--no-wait")
+        wait_until("the change waits", lambda: "hand over spare" in hosts.log(0)[seen:], 90)
+        for sequence in 1, 2, 3:
+            hosts.expect(1, f"PARLEY.CALL ID alice {sequence} {name} book", "OK")
+        hosts.start(3)
+        wait_until("the change ends", lambda: "would violate" in hosts.log(0)[seen:], 90)
+        self.assertRegex(hosts.log(0)[seen:], f"abandoned at step .*: {step}.*INVARIANT Bounded")
+        hosts.expect(2, f"PARLEY.CALL ID alice 4 {name} book", "OK")
+
+    def test_calls_after_the_first_check_cannot_break_a_new_invariant(self) -> None:
+        hosts = self.hosts
+        self.put("trip.ado", TRIP)
+        (hosts.home(3) / "trip.ado").write_text(TRIP)
+        trip = legs(2, 2) + dapp("Trip")
+        hosts.standbys, hosts.served = [3], ["trip", "single", "solo", "out", "back"]
+        hosts.tables = spare("multi_paxos") + solo(2) + trip
+        hosts.begin()
+        self.expect_abandoned(solo(1) + trip, "raft", "single", "hand over solo")
+        hosts.expect(0, "PARLEY.CALL solo count", "4")
+        # The DApp that has `book` stays, too.
+        self.put("trip.ado", TRIP.replace("proc book() { selling", "proc sell() { selling"))
+        lower = solo(2) + legs(1, 1) + dapp("Trip")
+        self.expect_abandoned(lower, "multi_paxos", "trip", "check the state")
+        hosts.expect(0, "PARLEY.CALL back count", "4")
+
+        # Both legs are full. A booking between their handovers would get a seat on only one.
+        self.put("trip.ado", TRIP)
+        higher = spare("multi_paxos") + solo(2) + legs(10**6, 10**6) + dapp("Trip")
+        with ThreadPoolExecutor() as pool:
+            change = pool.submit(self.run_on, "apply", higher)
+            while not wait([change], 0.05).done:
+                reply = ask(hosts.ports[1], "PARLEY.CALL trip book")
+                self.assertRegex(str(reply), "OK|is waiting for `parley apply`")
+            self.assertIn("hold the calls to DApp trip", change.result())
+        hosts.expect(2, "PARLEY.CALL ID alice 5 trip book", "OK")
+        out, back = (ask(hosts.ports[0], f"PARLEY.CALL {leg} count") for leg in ("out", "back"))
+        self.assertEqual(out, back)
+        self.assertGreater(int(str(out)), 4)
+
+    def test_a_node_keeps_its_program_if_its_state_has_outgrown_the_new_one(self) -> None:
+        self.put("tally.mommie", ECHO)
+        self.hosts.tables = tally(1)
+        self.hosts.begin()
+        output = self.run_on("apply", tally(0), status=1)
+        self.assertRegex(output, "program 'tally' would violate INVARIANT Bounded")
+        self.assertIn("Revision 2 is applied", self.run_on("apply", tally(1)))
+
+    def test_the_simulator_checks_the_state_that_is_carried_over(self) -> None:
+        self.put("trip.ado", TRIP)
+        for seats, status, text in (9, 0, "0 violations"), (0, 1, "violate INVARIANT Bounded"):
+            self.hosts.tables = legs(seats, seats) + dapp("Trip")
+            self.hosts.write(1)
+            flags = ["--apply", str(self.hosts.home(1) / "kv.toml"), "--seeds", "2", "--ideal"]
+            output = self.run_on("simulate", legs(2, 2) + dapp("Trip"), *flags, status=status)
+            self.assertIn(text, output)
 
     def test_a_dapp_names_what_is_wrong_with_a_call(self) -> None:
         hosts = self.hosts

@@ -122,7 +122,8 @@ const std::vector<Room>& rooms() {
         "apps/control", "apps/host"}},
       {"apps/host/redis", {"core", "apps/service", "apps/control", "apps/kv", "apps/host"}},
       {"apps/kv", {"core/api", "core/kernel", "core/objects", "apps/service"}},
-      {"apps/host/revision", {"core", "apps/service", "apps/control", "apps/host"}},
+      {"apps/host/revision",
+       {"core", "apps/assembly", "apps/service", "apps/control", "apps/host"}},
       {"apps/host/startup",
        {"core", "apps/control", "apps/assembly", "apps/service", "apps/host", "apps/kv",
         "apps/host/redis", "apps/checkers"}},
@@ -152,6 +153,8 @@ bool covers(std::string_view folder, std::string_view target) {
 bool may_include(const Source& source, const Room& room, std::string_view target) {
   if (within(target, "core/base") || is_generated(target)) return true;
   if (target == "apps/assembly/numbering.h" && source.in("apps")) return true;  // Only a value.
+  // An interface, which the language module implements for the host and the simulator.
+  if (target == "apps/control/revision/proof_assumptions.h" && source.in("apps")) return true;
   // An application that may use the text functions of the core may also use apps/text.
   if (within(target, "apps/text") && source.in("apps")) target = "core/text/text.h";
   // Entry points reach an object only through apps/service.

@@ -93,11 +93,28 @@ Status connect_masters(Deployment& deployment) {
   return {};
 }
 
+/// Until its step Resume, a DApp keeps its earlier definition, or does not run.
+std::vector<DAppEntry> current_dapps(const Revision& revision, const std::vector<Contents>& files) {
+  std::vector<DAppEntry> dapps;
+  for (const DAppEntry& latest : files.back().deployment.dapps) {
+    const InstanceRecord* const record = revision.current(latest.name);
+    if (record == nullptr) continue;
+    const std::vector<DAppEntry>& defined = files[record->document].deployment.dapps;
+    const auto entry = std::ranges::find(defined, latest.name, &DAppEntry::name);
+    dapps.push_back(entry == defined.end() ? latest : *entry);
+  }
+  return dapps;
+}
+
+/// An earlier DApp may still use an object that the change replaces by an empty one.
 void connect_dapps(const Revision& revision, Deployment& deployment) {
   for (DAppEntry& dapp : deployment.dapps) {
     for (Wire& wire : dapp.wires) {
-      for (const InstanceRecord& each : revision.instances) {
-        if (each.stage == InstanceStage::Current && each.first_id() == wire.to) wire.to = each.id;
+      const InstanceId first = wire.to;
+      for (const InstanceStage stage : {InstanceStage::Outgoing, InstanceStage::Current}) {
+        for (const InstanceRecord& each : revision.instances) {
+          if (each.stage == stage && each.first_id() == first) wire.to = each.id;
+        }
       }
     }
   }
@@ -186,6 +203,7 @@ Result<Contents> compose(const Revision& revision, const DocumentReader& read,
     composed.catalogue = use_earlier_code(revision, files[*earlier], result, *catalogue);
   assign_open_members(revision, files, result);
   if (Status connected = connect_masters(result); !connected) return connected.error();
+  result.dapps = current_dapps(revision, files);
   connect_dapps(revision, result);
   result.revision = revision.number;
   result.deleted = {revision.deleted.begin(), revision.deleted.end()};

@@ -12,12 +12,17 @@
 #include "core/kernel/catalogue.h"
 #include "core/kernel/deployment.h"
 
+namespace parley {
+class ProofAssumptions;
+}  // namespace parley
+
 namespace parley::revision {
 
 struct Contents {
   Deployment deployment;
   std::shared_ptr<const Catalogue> catalogue;
   PluginPins plugins{};  ///< The builds of the user's plugins that it was read with.
+  std::shared_ptr<const ProofAssumptions> assumptions{};  ///< Of one file, if it names a source.
 };
 
 /// Reads a document with `numbering_for(document)`, and with the plugins that it pins.

@@ -167,10 +167,20 @@ PeerTable::Verdict PeerTable::verdict(const Revision& revision, const PrincipalS
     const PrincipalSet joining = revision.nodes_in(NodeStage::Joining);
     return verdict_of_all(revision, (live | joining) - revision.excused);
   }
-  if (step->kind == StepKind::Upgrade)
-    return verdict_of_all(revision, step->nodes - revision.excused);
+  if (step->kind == StepKind::Upgrade || step->kind == StepKind::Hold ||
+      step->kind == StepKind::Review) {
+    PrincipalSet nodes;
+    for (const PlanStep& each : revision.joint_steps()) nodes |= each.nodes;
+    for (const PrincipalId node : nodes.members()) {
+      const PeerReport* report = report_of(node, revision.version);
+      if (report != nullptr && report->outcome == StepOutcome::Failed)
+        return {StepOutcome::Failed, report->detail};
+    }
+    return verdict_of_all(revision, nodes - revision.excused);
+  }
   if (step->kind == StepKind::Retire) return verdict_of_all(revision, trusted - revision.excused);
-  if (step->kind == StepKind::Delete || step->kind == StepKind::RemoveNodes) {
+  if (step->kind == StepKind::Delete || step->kind == StepKind::RemoveNodes ||
+      step->kind == StepKind::Resume) {
     return {StepOutcome::Done};
   }
   const ObjectEntry* object = deployment_.object(step->instance);

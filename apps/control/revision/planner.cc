@@ -8,6 +8,7 @@
 #include "apps/control/revision/domains.h"
 #include "apps/control/revision/hierarchy_capacity.h"
 #include "apps/control/revision/renewal.h"
+#include "apps/control/revision/review_steps.h"
 #include "apps/control/revision/running_change.h"
 #include "apps/control/start/node_start.h"
 #include "apps/service/resp_settings.h"
@@ -557,6 +558,8 @@ Result<ChangePlan> plan_steps(const Revision& current, Document document, const 
   Result<ChangePlan> plan =
       Planner{current, inputs.request, inputs.survey, *running, wanted}.run(std::move(document));
   if (!plan || !plan->is_new) return plan;
+  const Status added = add_review_steps(current, *running, inputs.read, plan->next);
+  if (!added) return added.error();
   // Later versions are slightly longer.
   if (encode_revision(plan->next).size() > revision_size_max / 4 * 3) {
     return Error{ErrorCode::Configuration,

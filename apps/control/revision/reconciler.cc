@@ -2,6 +2,7 @@
 #include "apps/control/revision/reconciler.h"
 
 #include "apps/control/revision/renewal.h"
+#include "apps/control/revision/review_steps.h"
 #include "apps/control/revision/running_change.h"
 #include "apps/service/coverage_mark.h"
 #include "apps/service/object_service.h"
@@ -14,6 +15,8 @@ using ReconcilerMessage = RegistryMessage::Kind;
 
 constexpr int idle_ticks = 10;
 constexpr std::size_t detail_size_max = 2'000;
+/// Earlier releases answer a Check with the same words.
+constexpr const char* undecodable_revision = "it cannot decode the revision";
 
 Error lost_to_another_version() {
   return {ErrorCode::Unavailable, "the cluster has changed meanwhile; repeat the command"};
@@ -30,10 +33,10 @@ Reconciler::Reconciler(ObjectService& service, ReconcilerHost& host,
       self_(service.self()),
       registry_(std::move(stored)),
       peers_(service.tables().deployment),
-      runner_(
-          service, std::move(progress), options.retire_after,
-          [&host](Duration waited) { return host.awaited_after_upgrade(waited); },
-          [&host](const Revision& revision) { return host.restore(revision); }),
+      runner_(service, std::move(progress), options.retire_after,
+              {std::bind_front(&ReconcilerHost::awaited_after_upgrade, &host),
+               std::bind_front(&ReconcilerHost::restore, &host),
+               std::bind_front(&ReconcilerHost::check_invariants, &host)}),
       timer_(service.driver().make_timer([this] { on_tick(); })),
       started_at_(now()),
       stored_(registry_.decided()),
@@ -314,7 +317,7 @@ void Reconciler::on_check(PrincipalId from, const RegistryMessage& message) {
     return;
   }
   std::optional<Revision> next = decode_revision(message.payload);
-  if (!next) return answer("it cannot decode the revision");
+  if (!next) return answer(undecodable_revision);
   checks_[from] = {nonce};
   host_.adopt(std::make_shared<const Revision>(*std::move(next)), true,
               [this, from, nonce, answer](const Status& fits) {
@@ -331,7 +334,9 @@ void Reconciler::on_checked(PrincipalId from, const RegistryMessage& message) {
   if (submission_->has_new_code) submission_->deadline = now() + options_.request_time_max;
   if (message.payload.empty()) return;
   service_.driver().mark(CoverageMark::RevisionObjected);
-  const std::string objection{text_of(message.payload).substr(0, detail_size_max)};
+  std::string objection{text_of(message.payload).substr(0, detail_size_max)};
+  if (submission_->has_review && objection == undecodable_revision)
+    objection = review_needs_release;
   end_submission(Error{ErrorCode::Configuration, "nothing was changed, because " +
                                                      names_of({from}) + " refuses: " + objection});
 }
@@ -411,6 +416,7 @@ void Reconciler::begin_submission(const Revision& next, const PrincipalSet& chec
                "nodes to have the later objects, and to be deciding on no other change"};
   } else if (!next.histories &&
              ((next.safeguards && !next.safeguards->kept.empty()) ||
+              next.has_step(StepKind::Review) ||
               (next.changes_code() && next.documents.back().plugins.contains(all_pinned)))) {
     refusal = {ErrorCode::Unavailable, "a node has gone silent since the plan; repeat the command"};
   }
@@ -420,7 +426,8 @@ void Reconciler::begin_submission(const Revision& next, const PrincipalSet& chec
                            checkers,
                            now() + options_.request_time_max,
                            std::move(done),
-                           next.changes_code()};
+                           next.changes_code(),
+                           next.has_step(StepKind::Review)};
   watch();
 }
 

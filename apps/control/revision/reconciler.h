@@ -32,6 +32,8 @@ class ReconcilerHost {
   virtual std::string awaited_after_upgrade(Duration /*since_adoption*/) { return {}; }
   /// As StepRunner::Restore.
   virtual PeerTable::Verdict restore(const Revision& /*revision*/) { return {}; }
+  /// As InvariantCheck::advance.
+  virtual PeerTable::Verdict check_invariants(const Revision& revision, Duration waited) = 0;
   /// It is up to date. Null if the node does not guard its revision.
   virtual IdentityGuard* identity() = 0;
   /// Called when a new version has been stored.
@@ -90,6 +92,7 @@ class Reconciler {
     Duration deadline;
     Done done;
     bool has_new_code;  ///< The nodes then check it one at a time.
+    bool has_review;
   };
   struct PendingSurvey {
     Duration since;

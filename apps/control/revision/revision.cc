@@ -61,6 +61,9 @@ bool can_perform(const Revision& revision, const PlanStep& step) {
       return instance != nullptr && revision.instance(instance->predecessor) != nullptr;
     case StepKind::Retire:
     case StepKind::Delete:
+    case StepKind::Hold:
+    case StepKind::Review:
+    case StepKind::Resume:
       return instance != nullptr;
   }
   return false;
@@ -101,7 +104,38 @@ void conclude_change(Revision& revision) {
   }
 }
 
+void resume_dapp(Revision& revision, InstanceId id) {
+  const InstanceRecord* const earlier = revision.current(revision.instance(id)->name);
+  if (earlier != nullptr && earlier->id != id) revision.erase(earlier->id);
+  revision.instance(id)->stage = InstanceStage::Current;
+  revision.instance(id)->document = revision.documents.size() - 1;
+}
+
 }  // namespace
+
+std::span<const PlanStep> Revision::joint_steps() const {
+  if (step() == nullptr) return {};
+  const StepKind kind = step()->kind;
+  const bool is_joint = kind == StepKind::Adopt || kind == StepKind::Hold ||
+                        kind == StepKind::Review || kind == StepKind::Resume;
+  std::size_t end = steps_done + 1;
+  while (is_joint && end < steps.size() && steps[end].kind == kind) ++end;
+  return std::span{steps}.subspan(steps_done, end - steps_done);
+}
+
+bool Revision::has_step(StepKind kind) const {
+  return std::ranges::count(steps, kind, &PlanStep::kind) > 0;
+}
+
+std::vector<InstanceId> Revision::held_dapps() const {
+  std::vector<InstanceId> dapps;
+  const std::size_t begun = steps_done + joint_steps().size();
+  for (std::size_t i = 0; step() != nullptr && i < begun; ++i) {
+    if (steps[i].kind == StepKind::Hold) dapps.push_back(steps[i].instance);
+    if (steps[i].kind == StepKind::Resume && i < steps_done) return {};
+  }
+  return dapps;
+}
 
 bool Revision::withholds_release() const {
   return step() != nullptr && step()->kind == StepKind::Handover && safeguards &&
@@ -117,6 +151,8 @@ PrincipalSet Revision::returning_to(InstanceId object) const {
 
 bool Revision::is_abandonable() const {
   if (step() == nullptr || step()->kind == StepKind::Retire || is_restoring()) return false;
+  // The parts may have their new code already.
+  if (step()->kind == StepKind::Resume) return false;
   return step()->kind != StepKind::Handover || withholds_release();
 }
 
@@ -211,13 +247,11 @@ SharedRevision revision_zero(std::string content) {
 Revision after_step(Revision revision) {
   const PlanStep& step = *revision.step();
   InstanceRecord* const instance = revision.instance(step.instance);
+  const std::span<const PlanStep> joint = revision.joint_steps();
   ++revision.version;
-  ++revision.steps_done;
+  revision.steps_done += joint.size();
   switch (step.kind) {
     case StepKind::Adopt:
-      while (revision.step() != nullptr && revision.step()->kind == StepKind::Adopt) {
-        ++revision.steps_done;
-      }
       (revision.present() - revision.excused).for_each([&](PrincipalId id) {
         revision.nodes[id.value].stage = NodeStage::Joined;
       });
@@ -243,7 +277,12 @@ Revision after_step(Revision revision) {
     case StepKind::Upgrade:
       revision.rollout->behind.erase(step.nodes.members().front());
       break;
+    case StepKind::Resume:
+      for (const PlanStep& each : joint) resume_dapp(revision, each.instance);
+      break;
     case StepKind::Restore:
+    case StepKind::Hold:
+    case StepKind::Review:
       break;
   }
   if (revision.step() == nullptr) conclude_change(revision);
@@ -263,7 +302,11 @@ Revision after_failure(Revision revision, std::string reason) {
   revision.is_cancelling = false;
   revision.failure = reason.empty() ? "the step failed" : std::move(reason);
   for (std::size_t i = revision.steps_done; i < revision.steps.size(); ++i) {
-    if (revision.steps[i].kind == StepKind::Handover) revision.erase(revision.steps[i].instance);
+    const PlanStep& step = revision.steps[i];
+    if (step.kind == StepKind::Handover ||
+        (step.kind == StepKind::Resume &&
+         revision.instance(step.instance)->stage == InstanceStage::Incoming))
+      revision.erase(step.instance);
   }
   return revision;
 }

@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -71,6 +72,9 @@ enum class StepKind : std::uint8_t {
   RemoveNodes,
   Upgrade,  ///< One node changes to the code of the last document.
   Restore,  ///< One node gives `instance` the state that it has saved for `parley recover`.
+  Hold,     ///< Calls to a DApp wait until the Resume, and `nodes` let its procedures end.
+  Review,   ///< `nodes` evaluate the new invariants of `instance` on its state.
+  Resume,   ///< Calls go on, and a DApp changes to its definition in the last document.
 };
 
 struct PlanStep {
@@ -154,6 +158,11 @@ struct Revision {
   const PlanStep* step() const {
     return failure.empty() && steps_done < steps.size() ? &steps[steps_done] : nullptr;
   }
+  /// The current step, and those behind it that end together with it.
+  std::span<const PlanStep> joint_steps() const;
+  bool has_step(StepKind kind) const;
+  /// The DApps whose calls wait under this version.
+  std::vector<InstanceId> held_dapps() const;
   Generation generation() const { return recovery ? recovery->generation : Generation{}; }
   bool is_restoring() const { return step() != nullptr && step()->kind == StepKind::Restore; }
   /// The nodes that a recovery has yet to make members of the object again.

@@ -49,6 +49,7 @@ RevisionControl::RevisionControl(NodeEnvironment& environment, const LostLogs& l
       })) {
   if (const Revision& current = *reconciler_.revision(); !current.is_first())
     environment_.greeter().require_origin(current.origin_digest);
+  invariants_.follow(*reconciler_.revision());
   poll();
 }
 
@@ -227,6 +228,7 @@ PrincipalSet RevisionControl::members_to_add(InstanceId object) const {
 void RevisionControl::on_stored(const Revision& revision) {
   environment_.greeter().require_origin(revision.origin_digest);
   restorer_.clean_up(revision);
+  invariants_.follow(revision);
   const PrincipalId self = environment_.self();
   std::string text = change_in_words(revision);
   if (text.empty()) text = "is applied";

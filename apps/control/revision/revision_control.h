@@ -6,6 +6,7 @@
 
 #include "apps/control/node_environment.h"
 #include "apps/control/recover/restorer.h"
+#include "apps/control/revision/invariant_check.h"
 #include "apps/control/revision/member_gate.h"
 #include "apps/control/revision/planner.h"
 #include "apps/control/revision/reconciler.h"
@@ -85,6 +86,9 @@ class RevisionControl final : private ReconcilerHost {
   PeerTable::Verdict restore(const Revision& revision) override {
     return restorer_.advance(revision);
   }
+  PeerTable::Verdict check_invariants(const Revision& revision, Duration waited) override {
+    return invariants_.advance(revision, waited);
+  }
   IdentityGuard* identity() override;
   void poll();
   void review_lost_vote();
@@ -97,6 +101,7 @@ class RevisionControl final : private ReconcilerHost {
   RevisionLoader& loader_ = *environment_.revision_loader();
   IdentityGuard identity_{environment_};
   recover::Restorer restorer_{environment_};
+  InvariantCheck invariants_{environment_};
   Reconciler reconciler_;
   MemberGate member_gate_{environment_.driver(), reconciler_};
   Renewal renewal_{environment_, *this};

@@ -8,13 +8,16 @@
 namespace parley::revision {
 
 StepRunner::StepRunner(ObjectService& service, MemberChanger::Progress progress,
-                       Duration retire_after, UpgradeCheck upgrade_check, Restore restore)
+                       Duration retire_after, Host host)
     : service_(service),
       changer_(service.driver(), service.tables(), std::move(progress)),
       cancelled_(service),
       retire_after_(retire_after),
-      upgrade_check_(std::move(upgrade_check)),
-      restore_(std::move(restore)) {}
+      host_(std::move(host)) {}
+
+Duration StepRunner::waited() const {
+  return service_.driver().now() - began_;
+}
 
 void StepRunner::run(const Revision& revision, bool is_confirmed) {
   if (revision.version != version_) {
@@ -23,20 +26,23 @@ void StepRunner::run(const Revision& revision, bool is_confirmed) {
     verdict_ = {};
   }
   if (revision.safeguards) cancelled_.tell_sources(revision.safeguards->cancelled);
-  if (verdict_.outcome != StepOutcome::Pending) return;
   const PlanStep* step = revision.step();
+  // A node that is done with one of these must still end it if another node never is.
+  if (step != nullptr && (step->kind == StepKind::Hold || step->kind == StepKind::Review)) {
+    verdict_ = host_.check_invariants(revision, waited());
+    return;
+  }
+  if (verdict_.outcome != StepOutcome::Pending) return;
   switch (step == nullptr ? StepKind::Adopt : step->kind) {
     case StepKind::Handover:
       return hand_over(revision, step->instance);
     case StepKind::Retire:
       return retire(revision, step->instance);
     case StepKind::Upgrade:
-      if (!step->nodes.contains(service_.self())) return;
-      verdict_.detail = upgrade_check_(service_.driver().now() - began_);
-      if (verdict_.detail.empty()) verdict_.outcome = StepOutcome::Done;
+      if (step->nodes.contains(service_.self())) observe_upgrade(revision);
       return;
     case StepKind::Restore:
-      verdict_ = restore_(revision);
+      verdict_ = host_.restore(revision);
       return;
     case StepKind::AddMember:
     case StepKind::RemoveMember:
@@ -52,7 +58,10 @@ void StepRunner::hand_over(const Revision& revision, InstanceId successor) {
   revision.is_cancelling ? handovers.cancel(successor) : handovers.begin(successor);
   if (!revision.withholds_release()) handovers.allow_release(successor);
   const HandoverProgress progress = handovers.progress(successor);
-  if (progress.phase == HandoverPhase::Opened || progress.awaits_release) {
+  if (progress.phase == HandoverPhase::Sealed && progress.awaits_release) {
+    // Only a change of code seals this early, and the source then stays sealed.
+    verdict_ = host_.check_invariants(revision, waited());
+  } else if (progress.phase == HandoverPhase::Opened || progress.awaits_release) {
     verdict_ = {StepOutcome::Done};
   } else if (progress.phase == HandoverPhase::Cancelled) {
     verdict_ = {StepOutcome::Failed, progress.reason};
@@ -65,12 +74,19 @@ void StepRunner::hand_over(const Revision& revision, InstanceId successor) {
   }
 }
 
+void StepRunner::observe_upgrade(const Revision& revision) {
+  verdict_ = host_.check_invariants(revision, waited());
+  if (verdict_.outcome != StepOutcome::Done) return;
+  verdict_.detail = host_.upgrade_check(waited());
+  if (!verdict_.detail.empty()) verdict_.outcome = StepOutcome::Pending;
+}
+
 void StepRunner::retire(const Revision& revision, InstanceId source) {
   Handovers& handovers = service_.handovers();
   for (const InstanceRecord& each : revision.instances) {
     if (each.predecessor == source) handovers.set_opened(each.id);
   }
-  if (handovers.is_drained(source) || service_.driver().now() - began_ >= retire_after_) {
+  if (handovers.is_drained(source) || waited() >= retire_after_) {
     verdict_ = {StepOutcome::Done};
   }
 }

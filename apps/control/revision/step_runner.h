@@ -22,8 +22,18 @@ class StepRunner {
   /// Performs the step Restore, and says how far it is.
   using Restore = std::function<PeerTable::Verdict(const Revision& revision)>;
 
+  /// As InvariantCheck::advance.
+  using CheckInvariants = std::function<PeerTable::Verdict(const Revision&, Duration waited)>;
+
+  /// The parts of steps that the node's host performs.
+  struct Host {
+    UpgradeCheck upgrade_check;
+    Restore restore;
+    CheckInvariants check_invariants;
+  };
+
   StepRunner(ObjectService& service, MemberChanger::Progress progress, Duration retire_after,
-             UpgradeCheck upgrade_check, Restore restore);
+             Host host);
 
   /// Precondition: the node runs this version. Unless the version `is_confirmed` as the latest,
   /// the runner changes no members, because a later revision may want others.
@@ -34,15 +44,16 @@ class StepRunner {
 
  private:
   void hand_over(const Revision& revision, InstanceId successor);
+  void observe_upgrade(const Revision& revision);
   void retire(const Revision& revision, InstanceId source);
   void change_members(const PlanStep& step);
+  Duration waited() const;
 
   ObjectService& service_;
   MemberChanger changer_;
   CancelledHandovers cancelled_;
   Duration retire_after_;
-  UpgradeCheck upgrade_check_;
-  Restore restore_;
+  Host host_;
   std::uint64_t version_ = 0;
   Duration began_{};
   Duration retry_at_{};

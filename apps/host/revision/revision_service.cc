@@ -2,25 +2,12 @@
 #include "apps/host/revision/revision_service.h"
 
 #include <future>
+#include "apps/assembly/program_upgrade.h"
+#include "apps/control/revision/proof_assumptions.h"
 #include "apps/host/dashboard/resource_use.h"
 #include "apps/service/object_service.h"
-#include "core/pool/role_machine.h"
 
 namespace parley::revision {
-namespace {
-
-/// Nullopt unless this node plays a role of that program.
-std::optional<Bytes> variables_of_program(const ObjectService& service, InstanceId program) {
-  const auto* const machine = dynamic_cast<const RoleMachine*>(service.driver().machine(program));
-  if (machine == nullptr) return std::nullopt;
-  Bytes bytes;
-  StateWriter out{bytes};
-  out.varint(service.self().value);
-  machine->role().encode(out);
-  return bytes;
-}
-
-}  // namespace
 
 template <class Work>
 auto RevisionService::with_snapshots(Work work) {
@@ -32,12 +19,13 @@ auto RevisionService::with_snapshots(Work work) {
 
 /// A node that is stopping runs no more tasks.
 std::optional<Bytes> RevisionService::await_snapshot(InstanceId object) const {
-  constexpr std::uint64_t state_bytes_max = std::uint64_t{256} << 20;
+  constexpr std::uint64_t state_bytes_max = ProofAssumptions::state_bytes_max;
   const auto taken = std::make_shared<std::promise<std::optional<Bytes>>>();
   auto answer = taken->get_future();
   parts_.loop.post([taken, object, &service = parts_.service] {
     if (service.tables().deployment.program(object) != nullptr)
-      return taken->set_value(variables_of_program(service, object));
+      return taken->set_value(
+          variables_of_program(service.driver().machine(object), service.self()));
     const Object* const replica = service.follows_log(object) ? service.replica(object) : nullptr;
     std::optional<Bytes> state;
     if (replica != nullptr && service.status(object).memory_used.value_or(0) <= state_bytes_max)

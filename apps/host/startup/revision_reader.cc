@@ -32,20 +32,6 @@ Result<OpenedDeployment> RevisionReader::open(const revision::DocumentFiles& fil
 }
 
 Result<revision::Contents> RevisionReader::read(const revision::Document& document, bool is_new) {
-  Result<ReadDocument> found = read_document(document, is_new);
-  if (!found) return found.error();
-  return std::move(found->contents);
-}
-
-Result<std::shared_ptr<const ProofAssumptions>> RevisionReader::assumptions_of(
-    const revision::Document& document) {
-  const Result<ReadDocument> found = read_document(document, false);
-  if (!found) return found.error();
-  return found->assumptions;
-}
-
-Result<RevisionReader::ReadDocument> RevisionReader::read_document(
-    const revision::Document& document, bool is_new) {
   const revision::Document settings{.plugins = settings_};
   const Digest digest = sha256(revision::encode_revision({.documents = {document, settings}}));
   const std::string key = to_hex(ByteView{digest.bytes});
@@ -72,15 +58,14 @@ Result<RevisionReader::ReadDocument> RevisionReader::read_document(
   if (!opened) return opened.error();
   backend_sources_.merge(opened->backend_sources);
   revision::Contents contents{std::move(opened->deployment), std::move(opened->catalogue),
-                              std::move(opened->plugins)};
+                              std::move(opened->plugins), std::move(opened->assumptions)};
   record_document(document, contents);
-  return cache_.emplace(key, ReadDocument{std::move(contents), opened->assumptions}).first->second;
+  return cache_.emplace(key, std::move(contents)).first->second;
 }
 
 Result<OpenedDeployment> RevisionReader::open(const revision::Revision& revision,
                                               const PrincipalSet& process) {
-  Result<revision::Contents> composed = revision::compose(
-      revision, [this](const revision::Document& each) { return read(each); }, process);
+  Result<revision::Contents> composed = revision::compose(revision, as_function(), process);
   if (!composed) return composed.error();
   return OpenedDeployment{.catalogue = std::make_unique<const Catalogue>(*composed->catalogue),
                           .deployment = std::move(composed->deployment),

@@ -17,12 +17,8 @@ namespace parley {
 
 class RevisionReader {
  public:
-  struct ReadDocument {
-    revision::Contents contents;
-    std::shared_ptr<const ProofAssumptions> assumptions;
-  };
   /// What has been read, by a digest of the document and the settings.
-  using Cache = std::map<std::string, ReadDocument>;
+  using Cache = std::map<std::string, revision::Contents>;
 
   /// How plugins are chosen and admitted.
   struct Builds {
@@ -41,9 +37,10 @@ class RevisionReader {
 
   /// Only a proposal, or a document that is `new`, has its plugins admitted.
   Result<revision::Contents> read(const revision::Document& document, bool is_new = false);
-  /// Null if the document names no source.
-  Result<std::shared_ptr<const ProofAssumptions>> assumptions_of(
-      const revision::Document& document);
+  /// It must not outlive this one.
+  revision::DocumentReader as_function() {
+    return [this](const revision::Document& document) { return read(document); };
+  }
   /// One document, with the numbers and the plugins that `options` selects.
   Result<OpenedDeployment> open(const revision::DocumentFiles& files, OpenOptions options) const;
   /// As revision::compose.
@@ -53,8 +50,6 @@ class RevisionReader {
   Status keep_plugins(const revision::Revision& revision);
 
  private:
-  Result<ReadDocument> read_document(const revision::Document& document, bool is_new);
-
   ReloadableDeployment& file_;
   Cache& cache_;
   revision::SettingValues settings_;

@@ -6,6 +6,8 @@
 #include "apps/assembly/make_tables.h"
 #include "apps/assembly/plugin_uses.h"
 #include "apps/assembly/reload_rules.h"
+#include "apps/control/revision/proof_review.h"
+#include "apps/control/revision/review_steps.h"
 #include "apps/control/start/earlier_call_limit.h"
 #include "apps/host/deployment/text_file.h"
 #include "apps/host/keys/key_plan.h"
@@ -15,7 +17,6 @@
 #include "apps/host/startup/cluster_join.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/local_nodes.h"
-#include "apps/host/startup/proof_review.h"
 #include "apps/host/startup/settings_plan.h"
 #include "apps/host/storage/local_record.h"
 #include "apps/service/resp_settings.h"
@@ -467,10 +468,11 @@ Result<RereadDeployment> RunningDeployment::deployment_for(revision::SharedRevis
       return tried.error();
     // A revision that the cluster has decided must be adopted, whatever the state is by then.
     if (check_only) {
-      const auto reviewed = ProofReview{*next, documents, documents, nodes_in(*next, directories_),
-                                        plugins_.trials().snapshots()}
-                                .run();
-      if (!reviewed) return reviewed.error();
+      const revision::DocumentReader read = documents.as_function();
+      const revision::ProofReview review{*next, read, read, nodes_in(*next, directories_),
+                                         plugins_.trials().snapshots()};
+      if (const auto reviewed = review.run(); !reviewed) return reviewed.error();
+      if (Status planned = require_review_steps(*next, read); !planned) return planned.error();
     }
     if (Status kept = documents.keep_plugins(*next); !kept) return kept.error();
   }
@@ -489,8 +491,7 @@ Result<revision::ChangePlan> RunningDeployment::plan(const revision::SharedRevis
       from->reserved_through = std::max(from->reserved_through, id);
   }
   RevisionReader documents = reader(settings_under(*from), *from);
-  Result<revision::ChangePlan> made =
-      planning(*from, [&](const revision::Document& each) { return documents.read(each); });
+  Result<revision::ChangePlan> made = planning(*from, documents.as_function());
   if (!made) return made;
   if (made->next.number == from->number) return made;
   if (Status fits = check_plan(*from, *made, will_apply); !fits) return fits.error();
@@ -568,9 +569,10 @@ Status RunningDeployment::check_plan(const Revision& current, revision::ChangePl
   }
   if (Status fits = check_transition(*during, *after, nodes); !fits) return fits;
   if (Status fits = check_ado_handovers(plan.next, during->deployment); !fits) return fits;
-  const auto proofs = ProofReview{plan.next, running, next, nodes_in(plan.next, directories_),
-                                  plugins_.trials().snapshots()}
-                          .run();
+  const revision::ProofReview review{plan.next, running.as_function(), next.as_function(),
+                                     nodes_in(plan.next, directories_),
+                                     plugins_.trials().snapshots()};
+  const auto proofs = review.run();
   if (!proofs)
     return Error{proofs.error().code, "nothing was changed, because " + proofs.error().message};
   plan.warnings.insert(plan.warnings.end(), proofs->begin(), proofs->end());

@@ -30,8 +30,10 @@ revision::DocumentReader file_document_reader(
     auto* const opened = std::get_if<OpenedDeployment>(&opening);
     if (opened == nullptr) return Error{ErrorCode::Configuration, problems};
     return cache->files
-        .emplace(key,
-                 revision::Contents{std::move(opened->deployment), std::move(opened->catalogue)})
+        .emplace(key, revision::Contents{std::move(opened->deployment),
+                                         std::move(opened->catalogue),
+                                         {},
+                                         std::move(opened->assumptions)})
         .first->second;
   };
 }

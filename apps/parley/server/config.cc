@@ -6,12 +6,12 @@
 #include <string>
 #include <vector>
 
+#include "apps/control/revision/proof_assumptions.h"
 #include "apps/control/start/earlier_call_limit.h"
 #include "apps/host/deployment/explain.h"
 #include "apps/host/deployment/json_schema.h"
 #include "apps/host/deployment/object_profile.h"
 #include "apps/host/deployment/read_deployment.h"
-#include "apps/host/languages/proof_assumptions.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/local_nodes.h"
 #include "apps/host/startup/opened_deployment.h"

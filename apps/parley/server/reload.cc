@@ -3,7 +3,7 @@
 
 #include <memory>
 
-#include "apps/host/languages/proof_assumptions.h"
+#include "apps/control/revision/proof_assumptions.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/local_nodes.h"
 #include "apps/host/startup/pinned_builds.h"

@@ -24,6 +24,7 @@ StateCapture::StateCapture(ObjectService& objects, InstanceId object)
       object_(object),
       supervisor_(*objects.supervisor_of(object)),
       marks_(supervisor_.engine().marks()),
+      marks_owner_(supervisor_.engine().marks_owner()),
       began_(objects.driver().now()) {
   if (marks_ == nullptr) {
     merge_partitions();

@@ -54,9 +54,10 @@ class StateCapture {
   ObjectService& objects_;
   InstanceId object_;
   ReplicaSupervisor& supervisor_;
-  StateMarks* marks_;                   ///< Null with a partitioned backend.
-  std::shared_ptr<Supplied> supplied_;  ///< Null if the capture logs its own mark.
-  std::shared_ptr<const void> turn_;    ///< Null until `marks_` is this capture's to use.
+  StateMarks* marks_;                        ///< Null with a partitioned backend.
+  std::shared_ptr<const void> marks_owner_;  ///< The engine may end before the capture does.
+  std::shared_ptr<Supplied> supplied_;       ///< Null if the capture logs its own mark.
+  std::shared_ptr<const void> turn_;         ///< Null until `marks_` is this capture's to use.
   Duration began_;
   Duration retry_at_{};
   /// Shared with the request, which may outlive the capture.

@@ -89,6 +89,19 @@ Bytes initial_variables(const Subject& program, PrincipalId node) {
   return bytes;
 }
 
+/// What `program` makes of the variables that the node has in `running`. Nullopt if it cannot.
+std::optional<KnownState> state_under(const Subject& program, const Subject& running,
+                                      PrincipalId node, ByteView variables) {
+  if (&program == &running) return state_of_node(program, node, variables);
+  const mommie::Succession succession{*running.program, *program.program};
+  const mommie::Succession::Roles roles = roles_of_node(program, node);
+  if (roles != roles_of_node(running, node) || !succession.obstacle_of_program().empty())
+    return std::nullopt;
+  return state_of_node(
+      program, node,
+      succession.carry_variables(roles, variables, initial_variables(program, node)));
+}
+
 }  // namespace
 
 class ChangeReview {
@@ -102,14 +115,24 @@ class ChangeReview {
     for (const Subject& subject : wanted_.subjects_) {
       if (subject.unchecked.empty() || !has_changed(subject)) continue;
       changed.push_back(&subject);
-      if (subject.kind == Subject::Kind::Program) {
-        review_program(subject);
-      } else if (subject.kind != Subject::Kind::Backend) {
-        review_parts(subject);
-      }
+      if (!carries_state(subject)) continue;
+      warn_of_limits(subject);
+      review_state(subject, false);
     }
     std::ranges::move(unchecked_paragraphs(changed), std::back_inserter(review_.warnings));
     return std::move(review_);
+  }
+
+  ProofAssumptions::Review run_on(const std::set<std::string>& names, bool is_upgraded) {
+    may_have_calls_ = false;
+    for (const Subject& subject : wanted_.subjects_) {
+      if (names.contains(subject.name) && needs_review(subject)) review_state(subject, is_upgraded);
+    }
+    return std::move(review_);
+  }
+
+  bool needs_review(const Subject& subject) const {
+    return !subject.claims.empty() && has_changed(subject) && carries_state(subject);
   }
 
  private:
@@ -122,26 +145,36 @@ class ChangeReview {
     return nullptr;
   }
 
-  /// Null if the subject starts empty. A DApp has no state, and is replaced when a change begins.
+  /// Null if the subject starts empty.
   const Subject* earlier(Subject::Kind kind, const std::string& name) const {
-    return find(kind == Subject::Kind::DApp ? running_.file : running_.origin(name), kind, name);
+    return find(running_.origin(name), kind, name);
   }
 
   bool has_changed(const Subject& subject) const {
     const Subject* const was = earlier(subject.kind, subject.name);
     if (was == nullptr || was->digest != subject.digest || was->unchecked != subject.unchecked)
       return true;
-    return subject.kind == Subject::Kind::DApp && !has_running_parts(subject, wanted_);
+    return subject.kind == Subject::Kind::DApp && !has_running_parts(subject);
   }
 
-  /// Whether each part keeps its state, and now runs the version that `file` gives it.
-  bool has_running_parts(const Subject& subject, const ProofAssumptions& file) const {
+  /// Whether each part keeps its state, and now runs the version that the new file gives it.
+  bool has_running_parts(const Subject& subject) const {
     const auto runs = [&](const std::string& object) {
       const Subject* const was = earlier(Subject::Kind::Object, object);
-      return was != nullptr && was->digest == find(&file, Subject::Kind::Object, object)->digest;
+      return was != nullptr && was->digest == find(&wanted_, Subject::Kind::Object, object)->digest;
     };
     return std::ranges::all_of(subject.parts, [&](const Subject::Part& part) {
       return std::ranges::all_of(part.objects, runs);
+    });
+  }
+
+  bool is_carried(const std::string& object) const {
+    return earlier(Subject::Kind::Object, object) != nullptr;
+  }
+
+  bool keeps_all_parts(const Subject& subject) const {
+    return std::ranges::all_of(subject.parts, [&](const Subject::Part& part) {
+      return std::ranges::all_of(part.objects, std::bind_front(&ChangeReview::is_carried, this));
     });
   }
 
@@ -171,7 +204,7 @@ class ChangeReview {
       for (const std::string& object : part.objects) {
         missing = object;
         const Bytes* snapshot = nullptr;
-        if (earlier(Subject::Kind::Object, object) != nullptr) {
+        if (is_carried(object)) {
           const std::optional<Bytes>& taken = snapshot_of(object);
           if (!taken) return std::nullopt;
           snapshot = &*taken;
@@ -188,19 +221,34 @@ class ChangeReview {
     return state;
   }
 
-  void review_parts(const Subject& subject) {
-    const auto is_carried = [&](const std::string& object) {
-      return earlier(Subject::Kind::Object, object) != nullptr;
-    };
-    if (std::ranges::none_of(subject.parts, [&](const Subject::Part& part) {
-          return std::ranges::any_of(part.objects, is_carried);
-        }))
-      return;
+  /// A backend has no parts, and starts in its initial state.
+  bool carries_state(const Subject& subject) const {
+    if (subject.kind == Subject::Kind::Program)
+      return earlier(subject.kind, subject.name) != nullptr;
+    return std::ranges::any_of(subject.parts, [&](const Subject::Part& part) {
+      return std::ranges::any_of(part.objects, std::bind_front(&ChangeReview::is_carried, this));
+    });
+  }
+
+  void warn_of_limits(const Subject& subject) {
     if (subject.refines) {
       review_.warnings.push_back("not checked: whether the stored state of " + subject.title +
                                  " stands for a state of the ADO that it REFINES");
     }
+    if (subject.kind != Subject::Kind::Program) return;
+    review_.warnings.push_back(
+        "not checked: what the invariants of " + subject.title +
+        " say about several nodes, statements or steps; `plan` checks only the variables that "
+        "this node has now, and `apply` those of each running node");
+  }
+
+  void review_state(const Subject& subject, bool is_upgraded) {
     if (subject.claims.empty()) return;
+    subject.kind == Subject::Kind::Program ? review_program(subject, is_upgraded)
+                                           : review_parts(subject);
+  }
+
+  void review_parts(const Subject& subject) {
     std::string missing;
     std::optional<KnownState> state = state_of_parts(subject, wanted_, missing);
     if (!state) {
@@ -210,12 +258,10 @@ class ChangeReview {
           "' that it can read and that has at most 256 MiB; `apply` checks it on every node that "
           "has all the replicas it needs");
     }
-    const bool is_dapp = subject.kind == Subject::Kind::DApp;
-    const ProofAssumptions* const file = is_dapp ? running_.file : running_.origin(subject.name);
+    const ProofAssumptions* const file = running_.origin(subject.name);
     const Subject* const was = earlier(subject.kind, subject.name);
     std::optional<KnownState> before;
-    if (was != nullptr && has_running_parts(*was, *file))
-      before = state_of_parts(*was, *file, missing);
+    if (was != nullptr && keeps_all_parts(*was)) before = state_of_parts(*was, *file, missing);
     const std::vector<std::string> open =
         evaluate(subject, *std::move(state), was, std::move(before));
     if (!open.empty()) {
@@ -223,31 +269,20 @@ class ChangeReview {
                                  " on the stored state of " + subject.title +
                                  ", because that takes too long");
     }
-    review_.warnings.push_back("not checked: what calls do to " + subject.title +
-                               " between the check of its stored state and the end of the change; "
-                               "stop its clients if they could violate a new invariant");
   }
 
-  void review_program(const Subject& subject) {
+  void review_program(const Subject& subject, bool is_upgraded) {
     const Subject* const was = earlier(subject.kind, subject.name);
-    if (was == nullptr) return;
-    review_.warnings.push_back(
-        "not checked: what the invariants of " + subject.title +
-        " say about several nodes, statements or steps; `plan` checks only the variables that "
-        "this node has now, and `apply` those of each running node");
+    const Subject& running = is_upgraded ? subject : *was;
     const std::optional<Bytes> stored = running_.state(subject.name);
     Reader in{stored ? ByteView{*stored} : ByteView{}};
     const PrincipalId node{static_cast<std::uint32_t>(in.varint())};
     const ByteView variables = in.rest();
-    std::optional<KnownState> before =
-        in.ok() ? state_of_node(*was, node, variables) : std::nullopt;
-    const mommie::Succession succession{*was->program, *subject.program};
-    const mommie::Succession::Roles roles = roles_of_node(subject, node);
+    std::optional<KnownState> before;
     std::optional<KnownState> state;
-    if (before && roles == roles_of_node(*was, node) && succession.obstacle_of_program().empty()) {
-      state = state_of_node(
-          subject, node,
-          succession.carry_variables(roles, variables, initial_variables(subject, node)));
+    if (in.ok() && state_of_node(running, node, variables)) {
+      before = state_under(*was, running, node, variables);
+      state = state_under(subject, running, node, variables);
     }
     if (!state) {
       return review_.warnings.push_back("not checked: the stored state of " + subject.title +
@@ -260,7 +295,7 @@ class ChangeReview {
   /// reason to refuse, because the change may be its repair. `before` is that version's state.
   std::vector<std::string> evaluate(const Subject& subject, KnownState state, const Subject* was,
                                     std::optional<KnownState> before) {
-    const bool is_dapp = subject.kind == Subject::Kind::DApp;
+    const bool has_doubt = may_have_calls_ && subject.kind == Subject::Kind::DApp;
     std::vector<std::string> open;
     std::vector<std::string> violated;
     ClaimEvaluator wanted{*subject.program, subject.constants, std::move(state)};
@@ -277,20 +312,21 @@ class ChangeReview {
         violated.erase(found);
         review_.warnings.push_back("the stored state of " + subject.title + " already violates " +
                                    claim.title + ", so no proof applies to it" +
-                                   (is_dapp ? ", unless a call in progress is the cause" : ""));
+                                   (has_doubt ? ", unless a call in progress is the cause" : ""));
       }
     }
     if (violated.empty()) return open;
     review_.refusals.push_back(
         "the stored state of " + subject.title + " would violate " + comma_separated(violated) +
         "; correct the edit, or change the state first" +
-        (is_dapp ? ". If calls were in progress, repeat the command after they have ended" : ""));
+        (has_doubt ? ". If calls were in progress, repeat the command after they have ended" : ""));
     return open;
   }
 
   const FileAssumptions& wanted_;
   const ProofAssumptions::Running& running_;
   std::map<std::string, std::optional<Bytes>> snapshots_;
+  bool may_have_calls_ = true;  ///< In progress, which can make the parts of a DApp look wrong.
   ProofAssumptions::Review review_;
 };
 
@@ -303,6 +339,21 @@ std::vector<std::string> FileAssumptions::unchecked() const {
 
 ProofAssumptions::Review FileAssumptions::review(const Running& running) const {
   return ChangeReview{*this, running}.run();
+}
+
+ProofAssumptions::Review FileAssumptions::review_states(const Running& running,
+                                                        const std::set<std::string>& names,
+                                                        bool is_upgraded) const {
+  return ChangeReview{*this, running}.run_on(names, is_upgraded);
+}
+
+std::set<std::string> FileAssumptions::changed_instances(const Running& running) const {
+  const ChangeReview change{*this, running};
+  std::set<std::string> names;
+  for (const Subject& subject : subjects_) {
+    if (change.needs_review(subject)) names.insert(subject.name);
+  }
+  return names;
 }
 
 }  // namespace parley::proved

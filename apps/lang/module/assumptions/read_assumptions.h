@@ -4,8 +4,8 @@
 // `parley prove` prints is either decided here, or listed as unchecked.
 #pragma once
 
+#include "apps/control/revision/proof_assumptions.h"
 #include "apps/host/deployment/reading.h"
-#include "apps/host/languages/proof_assumptions.h"
 
 namespace parley::proved {
 

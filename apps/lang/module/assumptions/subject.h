@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "apps/host/languages/proof_assumptions.h"
+#include "apps/control/revision/proof_assumptions.h"
 #include "apps/lang/ado/object.h"
 
 namespace parley::proved {
@@ -53,6 +53,9 @@ class FileAssumptions final : public ProofAssumptions {
   const std::vector<Diagnostic>& violations() const override { return violations_; }
   std::vector<std::string> unchecked() const override;
   Review review(const Running& running) const override;
+  Review review_states(const Running& running, const std::set<std::string>& names,
+                       bool is_upgraded) const override;
+  std::set<std::string> changed_instances(const Running& running) const override;
 
  private:
   friend class ChangeReview;

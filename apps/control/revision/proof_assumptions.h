@@ -7,6 +7,7 @@
 
 #include <functional>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -17,11 +18,14 @@ namespace parley {
 
 class ProofAssumptions {
  public:
+  /// A node evaluates no invariant on a larger state.
+  static constexpr std::size_t state_bytes_max = std::size_t{256} << 20;
+
   /// The running cluster, as one node sees it before a change.
   struct Running {
     /// Of the file that was applied last. Null if that has no source.
     const ProofAssumptions* file = nullptr;
-    /// Of the file that defines the running object or program. Null if the change starts it empty.
+    /// Of the file that defines the running instance. Null if the change starts it empty.
     std::function<const ProofAssumptions*(const std::string& name)> origin{};
     /// An object's snapshot, or this node's id as a varint and its variables of a program. Nullopt
     /// if the node has none to give. Precondition: the name has an origin.
@@ -40,6 +44,12 @@ class ProofAssumptions {
   virtual std::vector<std::string> unchecked() const = 0;
   /// Refuses the violations that a change to this file adds, and the invariants that it breaks.
   virtual Review review(const Running& running) const = 0;
+  /// Evaluates only the invariants of these instances, while none of their calls is in progress.
+  /// `is_upgraded`: the variables of programs are those of this file.
+  virtual Review review_states(const Running& running, const std::set<std::string>& names,
+                               bool is_upgraded) const = 0;
+  /// The objects, DApps and programs whose stored state `review` would evaluate.
+  virtual std::set<std::string> changed_instances(const Running& running) const = 0;
 };
 
 }  // namespace parley
