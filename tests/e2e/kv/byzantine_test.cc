@@ -21,7 +21,8 @@ const std::string pbft = "use = \"pbft\"";
 /// Writes a copy of pbft.mommie that votes correctly and changes the last byte of every result.
 /// Returns the keys of a `backend` table that runs it.
 std::string write_forging_program(const ByzantineCluster& cluster) {
-  std::filesystem::copy(source_root() + "/apps/examples/pbft", cluster.path("forging"));
+  std::filesystem::copy(source_root() + "/apps/examples/pbft", cluster.path("forging"),
+                        std::filesystem::copy_options::recursive);
   const std::string file = cluster.path("forging/pbft.mommie");
   std::ifstream in{file};
   const std::string honest{std::istreambuf_iterator<char>{in}, {}};
