@@ -13,6 +13,7 @@ import subprocess
 from concurrent.futures import ThreadPoolExecutor, wait
 
 from hosts import BUILD, ROOT, HostsTest, run_tests, table
+from programs import submit
 from servers import HOST, Reply, ask, wait_until
 
 BELL = """PROGRAM Bell;
@@ -274,6 +275,49 @@ class ProofTest(HostsTest):
         ):
             reply = ask(hosts.ports[0], f"PARLEY.CALL bulk put {'x' * size} {times}")
             self.assertRegex(str(reply), f"heap.put.* was rejected: {text}")
+
+
+class ExampleTest(HostsTest):
+    WARNING = "agreement.pf as release 0.3.0 had it"
+
+    def decides(self, index: int) -> None:
+        """A node whose protocol differs from that of its peers is not admitted."""
+        self.hosts.expect(index, "GET first", "1")
+        submit(self.hosts, "agreement", "Propose(7)", "Decide(7)", index)
+
+    def test_only_an_apply_takes_the_example_that_a_package_has_replaced(self) -> None:
+        hosts = self.hosts
+        shipped = ROOT / "apps/examples/agreement"
+        installed = hosts.folder / "apps/examples/agreement"
+        installed.mkdir(parents=True)
+        shutil.copy(shipped / "0.3.0/agreement.pf", installed)
+        hosts.tables = (
+            "[oracle]\nmembers = 'replicas'\n[[topology]]\nname = 'rings'\nuse = 'token_ring'\n"
+            "[[program]]\nname = 'agreement'\ntopology = 'rings'\nstore = 'journal'\n"
+            "source = '../apps/examples/agreement/agreement.pf'\n"
+        )
+        hosts.begin()
+        self.decides(0)
+        shutil.copytree(shipped, installed, dirs_exist_ok=True)
+        later_records = ["revision.0*", "settings.own", "contact", "histories", "cluster.known"]
+        # The node knows the source from its document, from the age of its files, or from its peers.
+        removals: list[list[str]] = [[], later_records, ["*"]]
+        for index, removed in enumerate(removals):
+            hosts.kill(index)
+            for pattern in removed:
+                for path in (hosts.home(index) / f"data/r{index}").glob(pattern):
+                    shutil.rmtree(path) if path.is_dir() else path.unlink()
+            hosts.start(index)
+            self.decides(index)
+            self.assertIn(self.WARNING, hosts.log(index))
+        hosts.parley(1, "reload", "--node", "r1")
+        self.assertIn("agreement.pf: the source changes", hosts.parley(1, "plan"))
+        hosts.apply(1)
+        warnings = hosts.log(2).count(self.WARNING)
+        hosts.restart(2)
+        self.decides(2)
+        self.assertEqual(hosts.log(2).count(self.WARNING), warnings)
+        self.assertIn("Nothing to do", hosts.parley(1, "plan"))
 
 
 class ChangeTest(HostsTest):

@@ -94,9 +94,10 @@ std::vector<std::string> differences_between(const DocumentFiles& before,
   return lines;
 }
 
-ReadSourceFile DocumentFiles::recorder(const std::filesystem::path& file) {
-  return [this, file](const std::string& name) {
-    Result<std::string> source = read_used_file(name);
+ReadSourceFile DocumentFiles::recorder(const std::filesystem::path& file,
+                                       const ReadSourceFile& read) {
+  return [this, file, read](const std::string& name) {
+    Result<std::string> source = read ? read(name) : read_used_file(name);
     if (!source) return source;
     const std::string folder = std::filesystem::path{name}.parent_path();
     const bool is_absolute = name.starts_with('/') && text.find(folder) != std::string::npos;

@@ -16,8 +16,9 @@ struct DocumentFiles {
   /// By the path relative to the file's folder, and also by an absolute one in the file.
   std::map<std::string, std::string> sources{};
 
-  /// Reads sources from the disk, and adds them. `file` is the path of the deployment file.
-  ReadSourceFile recorder(const std::filesystem::path& file);
+  /// Reads sources with `read`, or else from the disk, and adds them. `file` is the path of the
+  /// deployment file.
+  ReadSourceFile recorder(const std::filesystem::path& file, const ReadSourceFile& read = {});
   /// Reads them from here, as if the deployment file were at `file`.
   ReadSourceFile player(const std::filesystem::path& file) const;
 };

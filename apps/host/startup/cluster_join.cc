@@ -1,7 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/startup/cluster_join.h"
 
+#include "apps/control/revision/cluster_identity.h"
 #include "apps/control/start/cluster_join.h"
+#include "apps/control/start/first_document.h"
 #include "apps/control/start/node_start.h"
 #include "apps/host/http/http_listener.h"
 #include "apps/host/keys/earlier_nodes.h"
@@ -38,14 +40,36 @@ class JoiningHost final : private JoinEnvironment, private HostLog {
       if (!reason) return reason.error();
       // Until the service has started, systemd would end it after a timeout.
       if (options_.owns_process && *reason != reason_) sd_notify("READY=1\nSTATUS=" + *reason);
-      if (reason->empty()) return join.has_earlier_call_limit();
+      if (reason->empty()) break;
       wait(*reason);
     }
+    if (options_.peers_document != nullptr) *options_.peers_document = fetch_peers_document();
+    return join.has_earlier_call_limit();
   }
 
  private:
+  /// Only a node that belongs to a history answers, and a question without an answer takes long.
+  std::string fetch_peers_document() {
+    for (const auto& [peer, hint] : hints_) {
+      Reader in{hint.identity};
+      revision::ClusterIdentity identity;
+      revision::read_field(in, identity);
+      const auto listed = std::ranges::find(hint.principals, self_.name);
+      if (hint.revision > 0 || !in.ok() || identity.known.empty() ||
+          listed == hint.principals.end())
+        continue;
+      ClusterHint asked = hint;
+      asked.revision = first_document_revision;
+      const auto fetched =
+          fetch(asked, PrincipalId{static_cast<std::uint32_t>(listed - hint.principals.begin())});
+      return fetched && *fetched != nullptr ? (*fetched)->documents.front().content : "";
+    }
+    return {};
+  }
+
   std::map<PrincipalId, ClusterHint> probe(const PrincipalSet& peers, Duration patience) override {
-    return probe_cluster(own_.deployment, peers, patience);
+    hints_ = probe_cluster(own_.deployment, peers, patience);
+    return hints_;
   }
 
   std::shared_ptr<const Tables> own_tables() override {
@@ -90,6 +114,7 @@ class JoiningHost final : private JoinEnvironment, private HostLog {
   const JoinOptions& options_;
   const PrincipalEntry& self_;
   std::string reason_;
+  std::map<PrincipalId, ClusterHint> hints_;  ///< The latest.
   EventLoop loop_;
   HttpListener http_{loop_, self_.name,
                      [this](const HttpRequest& request, bool,

@@ -12,6 +12,8 @@ struct JoinOptions {
   /// peers.
   bool owns_process = false;
   bool forces_founding = false;
+  /// If set, it gets the document that the peers run before their first apply, if one sends it.
+  std::string* peers_document = nullptr;
 };
 
 /// Stores that revision in the node's directory. It blocks while the cluster does not list the

@@ -47,9 +47,11 @@ Result<HostOptions> host_options(RunningDeployment& file, const OpenedDeployment
     if (const Status kept = file.keep_running_document(); !kept)
       log_warning("plugins", kept.error().message);
   };
-  if (!generates_keys) return options;
-  if (const Status made = make_missing_keys(opened); !made) return made.error();
-  options.reload.make_keys = make_keys_of;
+  if (generates_keys) {
+    if (const Status made = make_missing_keys(opened); !made) return made.error();
+    options.reload.make_keys = make_keys_of;
+  }
+  file.settle_example_versions();
   return options;
 }
 

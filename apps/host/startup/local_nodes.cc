@@ -12,6 +12,8 @@
 #include "apps/host/keys/load_keys.h"
 #include "apps/host/os/log.h"
 #include "apps/host/os/socket.h"
+#include "apps/host/revision/example_versions.h"
+#include "apps/host/startup/revision_reader.h"
 
 namespace parley {
 namespace {
@@ -83,6 +85,11 @@ Result<std::unique_ptr<LocalNodes>> LocalNodes::start(const OpenedDeployment& op
   const Result<std::vector<PrincipalId>> nodes = chosen_nodes(opened.deployment, {});
   if (!nodes) return nodes.error();
   if (const Status made = make_missing_keys(opened); !made) return made.error();
+  if (const std::string& document = opened.document_with_examples; !document.empty()) {
+    const Status kept =
+        revision::keep_example_versions(document, node_directories(opened.deployment, {}));
+    if (!kept) return kept.error();
+  }
   const std::string& data = opened.deployment.data_dir;
   Result<std::unique_ptr<Host>> host = Host::open(
       {.tables = tables,

@@ -89,6 +89,9 @@ struct OpenedDeployment {
   std::string warnings_json{};  ///< All warnings about the file, if its settings were reviewed.
   std::map<std::string, std::string> plugins{};           ///< As in revision::Contents.
   std::shared_ptr<const ProofAssumptions> assumptions{};  ///< As in DeploymentReading.
+  /// Set by open_applied before the first apply, if the file names an example with earlier
+  /// versions.
+  std::string document_with_examples{};
 
   Result<std::shared_ptr<const Tables>> tables(ProcessorClock clock = nullptr,
                                                PluginObserver observer = nullptr) const;

@@ -2,6 +2,7 @@
 #include "apps/host/startup/revision_reader.h"
 
 #include "apps/control/revision/renewal.h"
+#include "apps/host/revision/example_versions.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/own_file.h"
 #include "apps/host/startup/pinned_builds.h"
@@ -146,12 +147,23 @@ std::variant<OpenedDeployment, int> open_applied(const std::filesystem::path& fi
                                                  const std::vector<std::string>& nodes) {
   OpenOptions with_builds = options;
   if (!options.exploration) with_builds.choose_builds = running_builds(file, nodes);
+  revision::DocumentFiles files;
+  if (!options.exploration && !options.read_source) {
+    const std::vector<FilePath> places = node_directories(configured_directories(file), nodes);
+    files.text = OwnFile{file}.text();
+    with_builds.read_source =
+        files.recorder(file, revision::ExampleVersions::last_run_in(places).reader(file));
+  }
   auto opening = open_deployment(file, with_builds);
   OpenedDeployment* const own = std::get_if<OpenedDeployment>(&opening);
   if (own == nullptr || options.exploration) return opening;
   const auto stored = latest_revision(node_directories(own->deployment, nodes));
   if (!stored) return fail(stored.error(), options.json);
-  if (stored->is_first()) return opening;
+  if (stored->is_first()) {
+    const std::string content = content_of(files);
+    if (revision::names_changed_example(content, file)) own->document_with_examples = content;
+    return opening;
+  }
   Result<OpenedDeployment> applied =
       open_stored(file, options.directories, *own, *stored, nodes, options.observes);
   if (!applied) return fail(applied.error(), options.json);

@@ -9,18 +9,19 @@
 #include "apps/control/revision/proof_review.h"
 #include "apps/control/revision/review_steps.h"
 #include "apps/control/start/earlier_call_limit.h"
+#include "apps/control/start/first_contact.h"
 #include "apps/host/deployment/text_file.h"
 #include "apps/host/keys/key_plan.h"
 #include "apps/host/keys/secrets.h"
 #include "apps/host/node/host_log.h"
 #include "apps/host/revision/founding_key.h"
+#include "apps/host/startup/ado_handovers.h"
 #include "apps/host/startup/cluster_join.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/local_nodes.h"
 #include "apps/host/startup/settings_plan.h"
 #include "apps/host/storage/local_record.h"
 #include "apps/service/resp_settings.h"
-#include "core/api/object.h"
 #include "core/loader/sha256.h"
 
 namespace parley {
@@ -102,37 +103,6 @@ Status check_transition(const OpenedDeployment& from, const OpenedDeployment& to
   return {};
 }
 
-/// Null unless the object is an ADO. Only such a type has an '@' in its name.
-std::unique_ptr<Object> initial_ado(const ObjectEntry* entry) {
-  if (entry == nullptr || entry->plugins == nullptr ||
-      entry->object.name.find('@') == std::string::npos)
-    return nullptr;
-  const ObjectFactory* const factory = entry->plugins->object(entry->object.name);
-  return factory == nullptr ? nullptr : factory->create(entry->object.config);
-}
-
-/// No trial gives an ADO the running state. Each snapshot lists the shared variables, so the
-/// initial one shows whether the successor can read it.
-Status check_ado_handovers(const Revision& next, const Deployment& during) {
-  for (const revision::PlanStep& step : next.steps) {
-    if (step.kind != revision::StepKind::Handover) continue;
-    const revision::InstanceRecord& record = *next.instance(step.instance);
-    const auto source = initial_ado(during.object(record.predecessor));
-    const auto successor = initial_ado(during.object(record.id));
-    if (source == nullptr || successor == nullptr) continue;
-    Bytes state;
-    source->snapshot(state);
-    if (successor->restore(state)) continue;
-    return Error{ErrorCode::Configuration,
-                 fmt::format("nothing was changed, because the new ADO cannot read the state of "
-                             "object {0}: expected the same shared variables, with the same types "
-                             "and order. Move the state with `parley objects export` and `parley "
-                             "objects import`, or add --delete {0} to start empty",
-                             record.name)};
-  }
-  return {};
-}
-
 }  // namespace
 
 std::variant<OpenedDeployment, int> RunningDeployment::open_file(std::string* problems,
@@ -148,7 +118,7 @@ std::variant<OpenedDeployment, int> RunningDeployment::open_file(std::string* pr
   options.warnings = warnings;
   options.reviews_settings = problems == nullptr;
   options.text = text ? &*text : nullptr;
-  options.read_source = files.recorder(path());
+  options.read_source = files.recorder(path(), examples_.reader(path()));
   plugins_.pin_file(options, true);
   auto opening = open_deployment(path(), options);
   offered_.revision = replaced_by_edit(running_.revision, content_of(files));
@@ -182,6 +152,7 @@ std::variant<OpenedDeployment, int> RunningDeployment::open(const std::vector<st
     const auto stored = latest_revision(node_directories(named, nodes));
     plugins_.prepare_start(node_directories(named, nodes),
                            stored ? std::make_shared<const Revision>(*stored) : running_.revision);
+    examples_ = revision::ExampleVersions::last_run_in(node_directories(named, nodes));
     try_rebuilt_plugins();
   }
   auto opening = open_file(problems, warnings);
@@ -208,24 +179,46 @@ std::variant<OpenedDeployment, int> RunningDeployment::open(const std::vector<st
   return std::move(**stored);
 }
 
-/// `own` is the opened file, or null if it has errors.
-Result<StartChoice> RunningDeployment::choose(const OpenedDeployment* own,
-                                              const std::vector<std::string>& nodes) {
+/// Nodes without data open the file again if their peers run an earlier version of an example.
+/// Returns whether the peers keep the limit of earlier_call_limit.h.
+Result<bool> RunningDeployment::join_peers(OpenedDeployment& own,
+                                           const std::vector<std::string>& nodes) {
+  const auto listed = chosen_nodes(own.deployment, nodes);
+  if (!listed) return false;  // A node that is being removed is no longer in the file.
+  const auto is_empty = [](const FilePath& each) { return !is_claimed(each) || is_unused(each); };
+  std::string document;
+  JoinOptions options = joining_;
+  if (std::ranges::all_of(directories_, is_empty) &&
+      revision::names_changed_example(offered_.revision->documents.back().content, path()))
+    options.peers_document = &document;
+  PrincipalSet local;
+  for (const PrincipalId node : *listed) local.insert(node);
   bool has_earlier_call_limit = false;
-  // A node that is being removed is no longer in the file.
-  if (const auto listed = own == nullptr ? Error{} : chosen_nodes(own->deployment, nodes)) {
-    PrincipalSet local;
-    for (const PrincipalId node : *listed) local.insert(node);
-    for (const PrincipalId node : *listed) {
-      const Result<bool> joined = join_cluster(file_, *own, node, local, joining_);
-      if (!joined) return joined.error();
-      has_earlier_call_limit |= *joined;
-    }
+  for (const PrincipalId node : *listed) {
+    const Result<bool> joined = join_cluster(file_, own, node, local, options);
+    if (!joined) return joined.error();
+    has_earlier_call_limit |= *joined;
+    options.peers_document = nullptr;
   }
+  if (revision::outdated_example_warnings(document, path()).empty()) return has_earlier_call_limit;
+  examples_ = revision::ExampleVersions{document};
+  std::string problems;
+  auto opening = open_file(&problems, nullptr);
+  OpenedDeployment* const reopened = std::get_if<OpenedDeployment>(&opening);
+  if (reopened == nullptr) return Error{ErrorCode::Configuration, problems};
+  std::swap(own, *reopened);
+  return has_earlier_call_limit;
+}
+
+/// `own` is the opened file, or null if it has errors.
+Result<StartChoice> RunningDeployment::choose(OpenedDeployment* own,
+                                              const std::vector<std::string>& nodes) {
+  const Result<bool> joined = own == nullptr ? Result<bool>{false} : join_peers(*own, nodes);
+  if (!joined) return joined.error();
   HostLog log{first_node_};
   Result<StoredStart> stored = open_for_start(directories_, summary_of, log);
   if (!stored) return stored.error();
-  stored->has_earlier_call_limit |= has_earlier_call_limit;
+  stored->has_earlier_call_limit |= *joined;
   plugins_.prepare_start(directories_, stored->revision);
   FileProposal file =
       OwnFile{path()}.proposal(stored->settings.value_or(NodeSettings{}), *stored->revision);
@@ -237,7 +230,7 @@ Result<StartChoice> RunningDeployment::choose(const OpenedDeployment* own,
 
 /// Nullopt: the nodes run the file as it was opened, or fail with its errors.
 Result<std::optional<OpenedDeployment>> RunningDeployment::open_chosen(
-    const OpenedDeployment* own, const std::vector<std::string>& nodes) {
+    OpenedDeployment* own, const std::vector<std::string>& nodes) {
   PARLEY_ASSERT(tables_ == nullptr);
   const Result<StartChoice> choice = choose(own, nodes);
   if (!choice) return choice.error();
@@ -337,6 +330,15 @@ Result<OpenedDeployment> RunningDeployment::open_version(Version& version, bool 
   return opened;
 }
 
+void RunningDeployment::settle_example_versions() const {
+  const std::string& content = running_.revision->documents.back().content;
+  for (const std::string& warning : revision::outdated_example_warnings(content, path()))
+    log_warning(first_node_, warning);
+  if (!running_.revision->is_first() || !revision::names_changed_example(content, path())) return;
+  if (const Status kept = revision::keep_example_versions(content, directories_); !kept)
+    log_warning(first_node_, kept.error().message);
+}
+
 Status RunningDeployment::keep_running_document() {
   for (const FilePath& directory : directories_) {
     if (!directory.is_directory()) continue;
@@ -384,6 +386,7 @@ void RunningDeployment::on_applied(std::shared_ptr<const Tables> tables) {
   if (tables_ != nullptr && running_.revision->is_first())
     first_ = past_revision_of(*running_.revision, running_.builds);
   running_ = offered_;
+  examples_ = revision::ExampleVersions{running_.revision->documents.back().content};
   tables_ = std::move(tables);
   file_.on_applied(*tables_);
   plugins_.on_running(tables_, running_.revision, running_.builds);

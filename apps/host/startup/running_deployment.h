@@ -8,6 +8,7 @@
 
 #include <mutex>
 
+#include "apps/host/revision/example_versions.h"
 #include "apps/host/revision/revision_source.h"
 #include "apps/host/startup/cluster_join.h"
 #include "apps/host/startup/node_plugins.h"
@@ -44,6 +45,9 @@ class RunningDeployment final : public revision::RevisionSource {
   Result<RereadDeployment> reread();
   /// The nodes have taken what `open`, `reread` or `deployment_for` returned last.
   void on_applied(std::shared_ptr<const Tables> tables);
+  /// To be called between the first `on_applied` and the opening of the directories. It warns of
+  /// outdated examples, and records their versions in case the start fails.
+  void settle_example_versions() const;
   /// Precondition: the nodes have claimed their directories for what they have taken.
   /// After an error they must not start, because a restart could run other builds on their logs.
   Status keep_running_document();
@@ -75,8 +79,9 @@ class RunningDeployment final : public revision::RevisionSource {
 
   std::variant<OpenedDeployment, int> open_file(std::string* problems, std::string* warnings);
   void try_rebuilt_plugins();
-  Result<StartChoice> choose(const OpenedDeployment* own, const std::vector<std::string>& nodes);
-  Result<std::optional<OpenedDeployment>> open_chosen(const OpenedDeployment* own,
+  Result<bool> join_peers(OpenedDeployment& own, const std::vector<std::string>& nodes);
+  Result<StartChoice> choose(OpenedDeployment* own, const std::vector<std::string>& nodes);
+  Result<std::optional<OpenedDeployment>> open_chosen(OpenedDeployment* own,
                                                       const std::vector<std::string>& nodes);
   bool can_start(const OpenedDeployment& opened, const std::vector<std::string>& nodes) const;
   Status store_started(const OpenedDeployment& opened, const std::vector<std::string>& nodes);
@@ -97,6 +102,7 @@ class RunningDeployment final : public revision::RevisionSource {
   std::vector<std::string> nodes_;  ///< As given to `open`.
   std::vector<FilePath> directories_;
   JoinOptions joining_;
+  revision::ExampleVersions examples_;
   bool follows_file_ = false;
   bool has_refused_edits_ = false;
   std::optional<revision::SettingValues> started_with_;

@@ -14,6 +14,7 @@
 
 #include "tests/e2e/tlc.h"
 #include "tests/support/directories.h"
+#include "tests/support/release_folder.h"
 
 namespace parley::e2e {
 namespace {
@@ -26,6 +27,7 @@ std::vector<fs::path> programs(const char* extension = ".mommie") {
        {"apps/examples", "tests/golden/tla", "tests/tlc/programs", "tests/fixtures/properties"}) {
     for (const auto& entry : fs::recursive_directory_iterator{fs::path{source_root()} / folder}) {
       if (entry.path().filename() == "client.mommie") continue;  // It is only for importing.
+      if (is_release_folder(entry.path().parent_path())) continue;
       if (entry.path().extension() == extension) list.push_back(entry.path());
     }
   }

@@ -12,6 +12,7 @@
 
 #include "tests/e2e/tlc.h"
 #include "tests/support/directories.h"
+#include "tests/support/release_folder.h"
 
 namespace parley::e2e::check_hierarchy_test {
 namespace {
@@ -211,7 +212,8 @@ TEST_F(CheckHierarchyTest, ThePapersCommitProtocolAsPrintedDisagreesAfterACrash)
 TEST_F(CheckHierarchyTest, TheTestsOfEveryExampleHold) {
   std::size_t tests = 0;
   for (const auto& entry : fs::recursive_directory_iterator{source_root() + "/apps/examples"}) {
-    if (entry.path().extension() != ".pf") continue;
+    if (entry.path().extension() != ".pf" || is_release_folder(entry.path().parent_path()))
+      continue;
     const Finished run = run_parley("check " + entry.path().string());
     EXPECT_EQ(run.status, 0) << run.output;
     tests += run.output.find("holds within these bounds") != std::string::npos ? 1 : 0;

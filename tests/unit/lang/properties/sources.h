@@ -14,6 +14,7 @@
 #include "tests/fixtures/mommie_sources.h"
 #include "tests/fixtures/properties/source_files.h"
 #include "tests/support/directories.h"
+#include "tests/support/release_folder.h"
 
 namespace parley::properties {
 
@@ -29,7 +30,8 @@ inline std::vector<SourceText> good_sources() {
   for (const char* folder : {"apps/examples", "tests/fixtures/properties"}) {
     const std::filesystem::path root = std::filesystem::path{source_root()} / folder;
     for (const auto& entry : std::filesystem::recursive_directory_iterator{root}) {
-      if (entry.path().extension() != ".pf") continue;
+      if (entry.path().extension() != ".pf" || is_release_folder(entry.path().parent_path()))
+        continue;
       sources.push_back({entry.path().string(), mommie::file_content(entry.path())});
     }
   }
