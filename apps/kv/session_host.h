@@ -84,6 +84,8 @@ struct PortFacts {
 
   static bool runs_exec_in_batch(const DataCommands& known);
   bool has_object() const { return !object_name.empty(); }
+  /// Whether a batch may have commands on any keys.
+  bool shares_batches() const { return !capabilities.declares(PARLEY_GUARANTEE_PARTITIONS); }
   /// Whether the object can hold the users, settings and subscriber counts of all nodes.
   bool has_shared_state() const {
     return commands.find("parley.users") != nullptr && capabilities.has(Capability::Log) &&

@@ -14,7 +14,6 @@ Words acl_query(const PortFacts& facts, const Words& words, std::uint32_t cluste
 CommandReply answer_acl(const PortFacts& facts, SessionHost& host, const Login& login,
                         const Consultation& asked);
 
-/// The user that the words of AUTH or HELLO name.
 /// The position of NAME in a PARLEY.CALL with that second word.
 std::size_t position_of_called_name(const PortFacts& facts, std::string_view second);
 /// What a user's rules must permit if the command reaches an object, a DApp or a program. Empty for
@@ -22,6 +21,7 @@ std::size_t position_of_called_name(const PortFacts& facts, std::string_view sec
 Words words_for_rules(const PortFacts& facts, const OwnCommand& command, WordViews words,
                       std::string_view used);
 
+/// The user that the words of AUTH or HELLO name.
 std::string_view user_named_by(const Words& words);
 /// Whether the command is checked against rules that a linearizable read has just returned. For a
 /// harmless one, the rules in the node's replica suffice.
