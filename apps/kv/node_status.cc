@@ -11,6 +11,7 @@
 #include "apps/kv/consultation.h"
 #include "apps/kv/own_commands.h"
 #include "apps/kv/reply_encoder.h"
+#include "apps/kv/served_programs.h"
 #include "apps/kv/store_info.h"
 
 namespace parley::resp {
@@ -299,11 +300,12 @@ bool asks_for_section(const Words& words, std::string_view section) {
 }
 
 CommandReply client_counts(SessionHost& host) {
-  return {
-      CommandReply::Array{number_reply(host.status().clients),
-                          number_reply(host.waiters.blocked_count() + host.pause.waiting_count()),
-                          number_reply(host.tracker.clients().size()),
-                          number_reply(host.subscriptions.clients().size())}};
+  const ServedPrograms* const programs = host.programs();
+  const std::size_t blocked = host.waiters.blocked_count() + host.pause.waiting_count() +
+                              (programs == nullptr ? 0 : programs->waiting_count());
+  return {CommandReply::Array{number_reply(host.status().clients), number_reply(blocked),
+                              number_reply(host.tracker.clients().size()),
+                              number_reply(host.subscriptions.clients().size())}};
 }
 
 std::string info_text(const PortFacts& facts, SessionHost& host, const Consultation& asked,

@@ -40,6 +40,8 @@ class ServedPrograms {
   /// Ends the client's wait with that error, or as a timeout if it is empty. Returns false if the
   /// client does not wait.
   virtual bool unblock(std::uint64_t client, const std::string& error) = 0;
+  /// The number of clients that wait.
+  virtual std::size_t waiting_count() const = 0;
 };
 
 }  // namespace parley::resp

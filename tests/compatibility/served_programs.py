@@ -119,6 +119,10 @@ def blocked_id(port: int) -> str | None:
     return found[1] if found else None
 
 
+def counts_blocked(port: int, count: int) -> bool:
+    return bool(re.search(rf"blocked_clients:{count}\b", str(ask(port, "INFO clients"))))
+
+
 def block(client: Client, port: int) -> None:
     client.write(f"{READ} $ BLOCK 0")
     wait_until("the reader is blocked", lambda: blocked_id(port))
@@ -142,10 +146,12 @@ def check_commands(members: Members) -> None:
         middle, first = client.say(f"{READ} {start} COUNT 1")
         assert [first, client.say(f"{READ} {middle}")] == [delivered[:1], [end, delivered[1:]]]
         block(client, port)
+        assert counts_blocked(port, 1)
         expect(ask(port, f"CLIENT UNBLOCK {blocked_id(port)}"), "1")
         assert read_reply(client.stream) == [end, []]
         block(client, port)
     wait_until("the closed reader is gone", lambda: not blocked_id(port))
+    assert counts_blocked(port, 0)
 
 
 def check_users(members: Members) -> None:

@@ -24,6 +24,7 @@ class ProgramClients final : public ServedPrograms {
   void read(const OutputsQuery& query, const Ask::Done& done) override;
   void wait(std::uint64_t client, const OutputsQuery& query, const Ask::Done& done) override;
   bool unblock(std::uint64_t client, const std::string& error) override;
+  std::size_t waiting_count() const override { return readers_.size(); }
 
   /// Wakes the readers of that program.
   void on_output(InstanceId program);
