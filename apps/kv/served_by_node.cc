@@ -91,7 +91,8 @@ PortFacts facts_of_object(ObjectService& service, InstanceId object) {
           .ordered_pipelines = resp_of(deployment).ordered_pipelines,
           .closes_on_outage = resp_of(deployment).closes_on_outage,
           .like_valkey = resp_of(deployment).like_valkey,
-          .is_standalone = resp_of(deployment).is_standalone};
+          .is_standalone = resp_of(deployment).is_standalone,
+          .all_primaries = resp_of(deployment).all_primaries};
 }
 
 }  // namespace parley::resp

@@ -160,8 +160,8 @@ ParsedCommand Session::classify(WordViews words) {
     command.refusal = facts.commands.refusal(command.info, words);
     if (!facts.has_object()) command.refusal = failure(no_data_commands);
     // A transaction goes to one node only.
-    if (last_info_ != nullptr && last_info_->covers_all_keys && !command.refusal &&
-        !transactions_.is_open())
+    if (facts.all_primaries && last_info_ != nullptr && last_info_->covers_all_keys &&
+        !command.refusal && !transactions_.is_open())
       command.refusal = host.cluster_view().refusal_of_all_keys();
     if (last_info_ != nullptr && last_info_->blocks) command.blocking = blocking_form(words);
   }

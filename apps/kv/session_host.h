@@ -78,6 +78,7 @@ struct PortFacts {
   bool closes_on_outage = false;
   bool like_valkey = false;    ///< `compatibility` is "valkey-9".
   bool is_standalone = false;  ///< `mode` is "standalone".
+  bool all_primaries = false;  ///< As in ClusterView.
   /// An object other than kv may have both commands, and yet refuse one inside the other.
   bool batches_transactions = runs_exec_in_batch(commands);
   ProgramNames programs{};  ///< Empty unless SessionHost::programs exists.

@@ -9,6 +9,7 @@
 #include <utility>
 
 #include "apps/service/admin_action.h"
+#include "apps/service/cache_inquiry.h"
 #include "apps/service/encoded_call.h"
 #include "core/base/assert.h"
 #include "core/objects/cluster_settings.h"
@@ -62,10 +63,22 @@ std::unordered_map<std::string, CommandInfo> listed_commands(const Object& objec
                     .adds_no_data = lists_flag(*entry, "write") && !lists_flag(*entry, "denyoom"),
                     .blocks = lists_flag(*entry, "blocking"),
                     .publishes = example.front() == "publish" && *arity == 3,
-                    .covers_all_keys = example.front() == "keys" || example.front() == "dbsize",
                     .reply = reply_class_of(example.front())});
   }
   return listed;
+}
+
+/// COMMAND has only the flags of Redis, and another one would change the result of a logged call.
+void learn_covering_commands(const Object& object,
+                             std::unordered_map<std::string, CommandInfo>& known) {
+  const CommandReply reply = inquire(object, {"COVERING"});
+  const auto* const names = std::get_if<CommandReply::Array>(&reply.value);
+  if (names == nullptr) return;
+  for (const CommandReply& each : *names) {
+    const auto* const name = std::get_if<std::string>(&each.value);
+    const auto found = name == nullptr ? known.end() : known.find(*name);
+    if (found != known.end()) found->second.covers_all_keys = true;
+  }
 }
 
 void write_number_word(Writer& out, std::size_t number) {
@@ -255,7 +268,9 @@ DataCommands::DataCommands(const Object& object, const Object* baseline)
   if (baseline != nullptr) learn_versions(*baseline);
   if (has_returns_) learn_pops();
   // Only an object that has this command knows the stamp of an inquiry.
-  if (known_.contains("parley.evict")) learn_actions();
+  if (!known_.contains("parley.evict")) return;
+  learn_actions();
+  learn_covering_commands(object, known_);
 }
 
 void DataCommands::learn_actions() {

@@ -204,6 +204,7 @@ class RespPort final : public ClientPort, public Connection::Owner, public Clien
     facts_.closes_on_outage = resp.closes_on_outage;
     facts_.like_valkey = resp.like_valkey;
     facts_.is_standalone = resp.is_standalone;
+    facts_.all_primaries = resp.all_primaries;
     facts_.password = secrets.password;
     tls_ = secrets.tls;
     facts_.served = served_by_node(parts_.objects, resp);

@@ -52,8 +52,9 @@ enum CommandFlag : std::uint16_t {
   takes_job = 256,  ///< Hands an element to a worker, and may use the reserve of the quota.
   /// Leaves its elements nowhere but in its reply, so PARLEY.RETURN can put them back.
   returns_job = 512,
-  administers = 4'096,     ///< The audit log records it (actions.h).
-  may_administer = 8'192,  ///< It can run such commands, so the port names its sender too.
+  covers_all_keys = 1'024,  ///< Cluster clients add up its replies from all primaries.
+  administers = 4'096,      ///< The audit log records it (actions.h).
+  may_administer = 8'192,   ///< It can run such commands, so the port names its sender too.
 };
 
 struct CommandSpec {
@@ -223,6 +224,9 @@ CommandReply run_parley_touched(Call& call);
 
 // About commands, and several as one.
 CommandReply run_command_command(Call& call);
+/// Answers a node's inquiry about the table of commands. Nullopt if it is another inquiry.
+/// Precondition: there is a word.
+std::optional<CommandReply> answer_table_inquiry(Words words);
 CommandReply run_parley_maywrite(Call& call);
 CommandReply run_parley_version(Call& call);
 CommandReply run_parley_watch(Call& call);

@@ -1,6 +1,9 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// COMMAND and its subcommands, and PARLEY.MAYWRITE.
+// COMMAND and its subcommands, and PARLEY.MAYWRITE. A node learns what COMMAND does not tell from
+// these inquiries, which are made like those of cache_inquiry.h:
+//
+//   COVERING          the names of the commands with the flag `covers_all_keys`
 #include <algorithm>
 #include <string>
 
@@ -129,6 +132,18 @@ CommandReply keys_reply(Call& call, Words words, bool with_flags) {
 }
 
 }  // namespace
+
+std::optional<CommandReply> answer_table_inquiry(Words words) {
+  CommandReply::Array answer;
+  if (words[0] == "COVERING") {
+    for (const CommandSpec& spec : command_table()) {
+      if ((spec.flags & covers_all_keys) != 0) answer.push_back(text_reply(spec.name));
+    }
+  } else {
+    return std::nullopt;
+  }
+  return CommandReply{std::move(answer)};
+}
 
 // PARLEY.MAYWRITE word+
 CommandReply run_parley_maywrite(Call& call) {

@@ -104,6 +104,8 @@ Bytes KeyValues::apply(ByteView method) {
     const CommandView inquiry = decode_command_view(method).value();
     if (const std::optional<CommandReply> answer = answer_action_inquiry(state_, inquiry.words))
       return encode_command_reply(*answer);
+    if (const std::optional<CommandReply> answer = answer_table_inquiry(inquiry.words))
+      return encode_command_reply(*answer);
     return encode_command_reply(
         state_.cluster_version < version_with_eviction
             ? refusal(*reason, limits.method_size)

@@ -87,7 +87,7 @@ TEST_F(CompatibilityTest, TheCommandLogKeepsLargeRequestsAndReplies) {
 }
 
 TEST_F(CompatibilityTest, WithAllPrimariesEachAvailableFollowerHasASlot) {
-  view.all_primaries = true;
+  announce_all_primaries();
   EXPECT_THAT(say(0, "CLUSTER SLOTS"),
               ::testing::MatchesRegex(".2 .3 :0 :0 .*10.0.0.1.* .3 :1 :16383 .*10.0.0.2.*"));
   for (ClusterView::Node& node : view.nodes) node.available = &node == view.master();
@@ -96,7 +96,7 @@ TEST_F(CompatibilityTest, WithAllPrimariesEachAvailableFollowerHasASlot) {
 
 TEST_F(CompatibilityTest, WithAllPrimariesOnlyOneCountsTheKeys) {
   EXPECT_EQ(say(0, "SET k v; DBSIZE"), "+OK :1");
-  view.all_primaries = true;
+  announce_all_primaries();
   for (const char* command : {"DBSIZE", "KEYS *"})
     EXPECT_THAT(say(0, command), ::testing::MatchesRegex("-ERR .* only to 10.0.0.2:.*"));
   EXPECT_EQ(say(0, "SCAN 0"), "*2 $1 0 *1 $1 k");

@@ -50,6 +50,7 @@ class SessionNode : public ::testing::Test, public SessionHost {
 
   void answer_like_valkey() { facts_.like_valkey = true; }
   void answer_as_standalone() { facts_.is_standalone = true; }
+  void announce_all_primaries() { facts_.all_primaries = view.all_primaries = true; }
   void copy_leader() { replica_ = leader_; }
   void catch_up() {
     for (copy_leader(); review(); copy_leader()) {
