@@ -5,6 +5,8 @@
 #include <map>
 
 #include "apps/kv/command_words.h"
+#include "apps/kv/session_host.h"
+#include "apps/service/cache_inquiry.h"
 
 namespace parley::resp {
 namespace {
@@ -93,17 +95,44 @@ constexpr OwnCommand table[] = {
     {Own::Watch, "watch", -2, false, false, "Makes EXEC depend on keys being as they are."},
 };
 
-CommandReply entry_of(const OwnCommand& command) {
+/// The ACL categories of each command of the table. They come from the store, because it evaluates
+/// the rules of users. There are none for an object without users.
+std::vector<Array> own_categories(const PortFacts& facts) {
+  std::vector<Array> categories(std::size(table));
+  if (!facts.commands.has_actions()) return categories;  // It knows no inquiries.
+  Words question{"CATEGORIES"};
+  for (const OwnCommand& command : table) question.emplace_back(command.name);
+  const CommandReply answer = inquire(facts.object, question);
+  if (items_in(answer).size() != categories.size()) return categories;
+  for (std::size_t i = 0; i < categories.size(); ++i) {
+    const std::span<const CommandReply> listed = items_in(items_in(answer)[i]);
+    categories[i].assign(listed.begin(), listed.end());
+  }
+  return categories;
+}
+
+/// As in Redis, these flags agree with the categories.
+Array own_flags(const Array& categories) {
+  const auto is_in = [&](const char* category) {
+    return std::ranges::count(categories, CommandReply{CommandReply::Status{category}}) > 0;
+  };
+  Array flags;
+  if (!is_in("@slow")) flags.push_back({CommandReply::Status{"fast"}});
+  if (is_in("@blocking")) flags.push_back({CommandReply::Status{"blocking"}});
+  return flags;
+}
+
+CommandReply entry_of(const OwnCommand& command, const Array& categories) {
   // Cluster clients choose a node by the shard channels, as if they were keys.
   const std::int64_t first =
       command.id == Own::ShardSubscribe || command.id == Own::ShardUnsubscribe ? 1 : 0;
   return {Array{{std::string{command.name}},
                 {command.arity},
-                {Array{{CommandReply::Status{"fast"}}}},
+                {own_flags(categories)},
                 {first},
                 {-first},
                 {first},
-                {Array{}},
+                {categories},
                 {Array{}},
                 {Array{}},
                 {Array{}}}};
@@ -117,15 +146,17 @@ std::string name_of(const CommandReply& entry) {
   return name == nullptr ? std::string{} : *name;
 }
 
-Array all_entries(const DataCommands& data) {
-  const CommandReply answer = data.ask_empty({"COMMAND"});
+Array all_entries(const PortFacts& facts) {
+  const CommandReply answer = facts.commands.ask_empty({"COMMAND"});
   Array entries;
   if (const auto* theirs = std::get_if<Array>(&answer.value)) entries = *theirs;
   // The port's own answer is the one that clients get.
   std::erase_if(entries, [](const CommandReply& entry) {
     return find_own_command(name_of(entry)) != nullptr;
   });
-  for (const OwnCommand& command : table) entries.push_back(entry_of(command));
+  const std::vector<Array> categories = own_categories(facts);
+  for (std::size_t i = 0; i < categories.size(); ++i)
+    entries.push_back(entry_of(table[i], categories[i]));
   return entries;
 }
 
@@ -231,11 +262,12 @@ std::optional<std::string> check_budget(const OwnCommand& command, const Words& 
          " bytes of temporary memory. Nothing was applied: ask for less at once";
 }
 
-CommandReply answer_command(const DataCommands& data, const Words& words) {
-  if (words.size() == 1) return {all_entries(data)};
+CommandReply answer_command(const PortFacts& facts, const Words& words) {
+  const DataCommands& data = facts.commands;
+  if (words.size() == 1) return {all_entries(facts)};
   const std::string_view what = words[1];
   if (equal_words(what, "DOCS")) return docs_of(data, words);
-  const Array entries = all_entries(data);
+  const Array entries = all_entries(facts);
   if (equal_words(what, "INFO")) return info_of(entries, words);
   if (equal_words(what, "COUNT") && words.size() == 2) return number_reply(entries.size());
   if (equal_words(what, "LIST")) return list_of(data, entries, words);

@@ -13,6 +13,8 @@
 
 namespace parley::resp {
 
+struct PortFacts;
+
 enum class OwnCommandId : std::uint8_t {
   Auth,
   Call,
@@ -87,6 +89,6 @@ std::optional<std::string> check_budget(const OwnCommand& command, const Words& 
 
 /// COMMAND and its subcommands: the object's commands and the port's.
 /// Precondition: words.front() is COMMAND.
-CommandReply answer_command(const DataCommands& data, const Words& words);
+CommandReply answer_command(const PortFacts& facts, const Words& words);
 
 }  // namespace parley::resp

@@ -76,7 +76,7 @@ CommandReply NodeCommands::answer(const Consultation& asked) {
     case Id::Client:
       return answer_client(context_, access_, tracking_, asked);
     case Id::Command:
-      return answer_command(facts.commands, words);
+      return answer_command(facts, words);
     case Id::Config:
       return access_.audit().configure(words, asked.stored);
     case Id::Info:

@@ -4,6 +4,7 @@
 // these inquiries, which are made like those of cache_inquiry.h:
 //
 //   COVERING          the names of the commands with the flag `covers_all_keys`
+//   CATEGORIES name+  the ACL categories of each command, which may be one of the Redis port
 #include <algorithm>
 #include <string>
 
@@ -44,18 +45,23 @@ CommandReply flags_reply(const CommandSpec& spec, bool has_users) {
   return {std::move(flags)};
 }
 
+CommandReply catalog_categories_reply(std::string_view command) {
+  const server::Categories own = server::categories_of(command);
+  CommandReply::Array categories;
+  for (std::size_t i = 0; i < server::category_names.size(); ++i) {
+    if ((own >> i & 1U) != 0)
+      categories.push_back(
+          {CommandReply::Status{std::string{"@"}.append(server::category_names[i])}});
+  }
+  return {std::move(categories)};
+}
+
 CommandReply categories_reply(const CommandSpec& spec, bool has_users) {
+  if (has_users) return catalog_categories_reply(spec.name);
   CommandReply::Array categories;
   const auto add = [&](std::string name) {
     categories.push_back({CommandReply::Status{"@" + std::move(name)}});
   };
-  if (has_users) {
-    const server::Categories own = server::categories_of(spec.name);
-    for (std::size_t i = 0; i < server::category_names.size(); ++i) {
-      if ((own >> i & 1U) != 0) add(std::string{server::category_names[i]});
-    }
-    return {std::move(categories)};
-  }
   add((spec.flags & writes) != 0 ? "write" : "read");
   add(spec.group == "generic"      ? "keyspace"
       : spec.group == "sorted-set" ? "sortedset"
@@ -139,6 +145,9 @@ std::optional<CommandReply> answer_table_inquiry(Words words) {
     for (const CommandSpec& spec : command_table()) {
       if ((spec.flags & covers_all_keys) != 0) answer.push_back(text_reply(spec.name));
     }
+  } else if (words[0] == "CATEGORIES") {
+    for (const std::string_view name : words.subspan(1))
+      answer.push_back(catalog_categories_reply(name));
   } else {
     return std::nullopt;
   }

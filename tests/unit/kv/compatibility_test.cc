@@ -86,6 +86,16 @@ TEST_F(CompatibilityTest, TheCommandLogKeepsLargeRequestsAndReplies) {
   EXPECT_THAT(say(0, "COMMANDLOG GET 1 large-request"), HasSubstr(":204 *3 $3 SET"));
 }
 
+TEST_F(CompatibilityTest, TheCommandsOfThePortListTheirCategories) {
+  const std::pair<std::string, const char*> rows[] = {
+      {"parley.read", ":-3 *1 +blocking :0 :0 :0 *3 +@read +@slow +@blocking *0"},
+      {"parley.call", ":-3 *0 :0 :0 :0 *2 +@write +@slow *0"},
+      {"parley.push", ":1 *0 :0 :0 :0 *3 +@write +@slow +@dangerous *0"},
+      {"ping", ":-1 *1 +fast :0 :0 :0 *2 +@fast +@connection *0"}};
+  for (const auto& [name, entry] : rows)
+    EXPECT_THAT(say(0, "COMMAND INFO " + name), HasSubstr(entry)) << name;
+}
+
 TEST_F(CompatibilityTest, WithAllPrimariesEachAvailableFollowerHasASlot) {
   announce_all_primaries();
   EXPECT_THAT(say(0, "CLUSTER SLOTS"),
