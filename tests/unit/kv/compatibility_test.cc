@@ -16,6 +16,12 @@ class CompatibilityTest : public test::SessionNode {
   CompatibilityTest() : SessionNode(valkey::cluster_version) {}
 };
 
+/// A port learns the table of commands from an object at the highest cluster version.
+class CommandTableTest : public test::SessionNode {
+ protected:
+  CommandTableTest() : SessionNode(cluster_version_supported) {}
+};
+
 TEST_F(CompatibilityTest, TheSettingChoosesTheReply) {
   const std::array<const char*, 3> rows[] = {
       {"HELLO", "parley $7 version $5 7.0.0", "redis $7 version $5 8.0.0"},
@@ -86,7 +92,7 @@ TEST_F(CompatibilityTest, TheCommandLogKeepsLargeRequestsAndReplies) {
   EXPECT_THAT(say(0, "COMMANDLOG GET 1 large-request"), HasSubstr(":204 *3 $3 SET"));
 }
 
-TEST_F(CompatibilityTest, TheCommandsOfThePortListTheirCategories) {
+TEST_F(CommandTableTest, TheCommandsOfThePortListTheirCategories) {
   const std::pair<std::string, const char*> rows[] = {
       {"parley.read", ":-3 *1 +blocking :0 :0 :0 *3 +@read +@slow +@blocking *0"},
       {"parley.call", ":-3 *0 :0 :0 :0 *2 +@write +@slow *0"},
@@ -104,7 +110,7 @@ TEST_F(CompatibilityTest, WithAllPrimariesEachAvailableFollowerHasASlot) {
   EXPECT_THAT(say(0, "CLUSTER SLOTS"), HasSubstr("*3 :0 :0")) << "the leader is never alone";
 }
 
-TEST_F(CompatibilityTest, WithAllPrimariesOnlyOneCountsTheKeys) {
+TEST_F(CommandTableTest, WithAllPrimariesOnlyOneCountsTheKeys) {
   EXPECT_EQ(say(0, "SET k v; DBSIZE"), "+OK :1");
   announce_all_primaries();
   for (const char* command : {"DBSIZE", "KEYS *"})
