@@ -161,10 +161,10 @@ class DataQueue {
   std::vector<Entry> entries_;
   std::string own_replies_;
   std::string exec_name_;
-  bool joins_;
   std::size_t asked_ = 0;  ///< Commands of the queue in the method being asked for.
   std::size_t reply_bytes_ = 0;
   bool reads_ = false;  ///< That method changes nothing.
+  bool joins_;
   bool withholds_pops_ = false;
   bool needs_call_ = false;
   DryRunForecast forecast_;

@@ -52,7 +52,7 @@ bool Session::wants_input() const {
   if (closing()) return false;
   // While something can be done with it, what is not a whole request needs the rest.
   return parser_.buffered() < input_max ||
-         !(waiting() || admission_.held() != nullptr || context_.replies.is_full());
+         (!waiting() && admission_.held() == nullptr && !context_.replies.is_full());
 }
 
 ClientInfo Session::info() const {

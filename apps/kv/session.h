@@ -73,6 +73,7 @@ class Session {
   /// The client is to be left when the output has been sent.
   bool closing() const { return context_.replies.is_closing(); }
   std::uint64_t id() const { return context_.client.id(); }
+  const std::string& address() const { return context_.client.address(); }
   /// The client has said the password, if there is one.
   bool authenticated() const { return access_.is_authenticated(); }
   /// A call is being made, or the session is parked.

@@ -72,8 +72,7 @@ Connection::Connection(EventLoop& loop, int fd, Owner& owner, const PortFacts& f
     : owner_(owner),
       idle_timeout_(facts.idle_timeout),
       login_timeout_(facts.login_timeout),
-      peer_(std::move(peer)),
-      session_(facts, host, id, peer_),
+      session_(facts, host, id, std::move(peer)),
       requests_(owner.buffers().requests(), *this),
       replies_(owner.buffers().replies(), *this),
       transfer_(owner.buffers().transfers(), *this),
@@ -407,7 +406,7 @@ void Connection::overflow(Overflow which) {
   overflowed_ = true;
   at_limit_ = false;
   backlog_.clear();
-  last_error_ = "-ERR " + owner_.buffers().report(which, peer_) + "\r\n";
+  last_error_ = "-ERR " + owner_.buffers().report(which, session_.address()) + "\r\n";
   limit_timer_.start_after(overflowed_time_max);
   advance();
 }
@@ -428,7 +427,7 @@ void Connection::on_evicted(BufferKind kind) {
   const auto self = shared_from_this();
   if (kind == BufferKind::Requests) return overflow(Overflow::Requests);
   // No error can follow a reply that is cut short.
-  owner_.buffers().report(Overflow::Replies, peer_);
+  owner_.buffers().report(Overflow::Replies, session_.address());
   finish();
 }
 

@@ -105,8 +105,6 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   Owner& owner_;
   Duration idle_timeout_;
   Duration login_timeout_;
-  bool stranger_ = false;  ///< The timer is that of the login.
-  std::string peer_;
   SteadyClock::time_point opened_at_ = SteadyClock::now();
   SteadyClock::time_point read_at_ = opened_at_;
   Session session_;
@@ -120,6 +118,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   std::optional<std::size_t> likely_reply_bytes_;
   std::size_t uncredited_bytes_ = 0;  ///< Read since the client last counted as making progress.
   std::optional<SteadyClock::time_point> ask_waits_since_;
+  bool stranger_ = false;            ///< The timer is that of the login.
   bool at_limit_ = false;            ///< The backlog is full, and `limit_timer_` runs.
   bool overflowed_ = false;          ///< No further request is accepted.
   std::string last_error_;           ///< To be sent after the replies, if `overflowed_`.

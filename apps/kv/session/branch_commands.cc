@@ -126,15 +126,16 @@ void BranchCommands::pull(const Words& words) {
         ErrorKind::Command,
         "ERR syntax error: expected PARLEY.PULL [STATE] [FOR command word ...]");
   }
-  context_.awaited.begin(AwaitedCall::Pulling{call.with_state}, route_.pull(call, used_));
+  if (route_ == nullptr) route_ = std::make_unique<BranchRoute>(facts, context_.host);
+  context_.awaited.begin(AwaitedCall::Pulling{call.with_state}, route_->pull(call, used_));
 }
 
 void BranchCommands::on_answer(AwaitedCall::Pulling asked, std::optional<ByteView> value) {
   ReplyQueue& replies = context_.replies;
   const std::optional<Outcome> outcome = outcome_of(value);
   if (was_refused(outcome)) return;
-  if ((!outcome || outcome->kind != OutcomeKind::Ok) && !route_.obstacle().empty())
-    return replies.refuse(ErrorKind::NotSupported, "ERR " + route_.obstacle());
+  if ((!outcome || outcome->kind != OutcomeKind::Ok) && !route_->obstacle().empty())
+    return replies.refuse(ErrorKind::NotSupported, "ERR " + route_->obstacle());
   if (outcome && outcome->kind == OutcomeKind::Preempted) {
     return replies.refuse(ErrorKind::NotApplied,
                           "PREEMPTED somebody else owns a later time; nothing was invoked");
@@ -143,7 +144,7 @@ void BranchCommands::on_answer(AwaitedCall::Pulling asked, std::optional<ByteVie
     return replies.refuse(ErrorKind::NotApplied, "CLUSTERDOWN no quorum, not applied");
   }
   branch_ = outcome->branch;
-  route_.on_pulled();
+  route_->on_pulled();
   CommandReply::Map map{{{std::string{"branch"}}, number_reply(branch_)},
                         {{std::string{"time"}}, number_reply(outcome->position.time)},
                         {{std::string{"version"}}, number_reply(outcome->position.version)}};
@@ -165,7 +166,7 @@ void BranchCommands::invoke(Words words) {
   if (!method) return;
   const InvokeCall call{branch_, *std::move(method), true};
   context_.awaited.begin(AwaitedCall::Invoking{},
-                         route_.step(port_invoke, encode_call(call), used_));
+                         route_->step(port_invoke, encode_call(call), used_));
 }
 
 void BranchCommands::on_answer(AwaitedCall::Invoking /*asked*/, std::optional<ByteView> value) {
@@ -190,7 +191,7 @@ void BranchCommands::on_answer(AwaitedCall::Invoking /*asked*/, std::optional<By
 void BranchCommands::push() {
   if (!has_branch()) return;
   context_.awaited.begin(AwaitedCall::Pushing{},
-                         route_.step(port_push, encode_call(PushCall{branch_}), used_));
+                         route_->step(port_push, encode_call(PushCall{branch_}), used_));
 }
 
 void BranchCommands::on_answer(AwaitedCall::Pushing /*asked*/, std::optional<ByteView> value) {

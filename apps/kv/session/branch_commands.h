@@ -13,7 +13,7 @@ class BranchCommands {
  public:
   /// The arguments outlive it.
   BranchCommands(CommandContext& context, ClientAccess& access, NamedCalls& named)
-      : context_(context), access_(access), named_(named), route_(context.facts, context.host) {}
+      : context_(context), access_(access), named_(named) {}
 
   /// The name of the object in use.
   const std::string& object_name() const {
@@ -49,7 +49,8 @@ class BranchCommands {
   NamedCalls& named_;
   std::shared_ptr<const Served> used_;  ///< Null: the port's own object.
   Branch branch_ = 0;
-  BranchRoute route_;
+  /// Null until the first pull, which most clients never make.
+  std::unique_ptr<BranchRoute> route_;
 };
 
 }  // namespace parley::resp

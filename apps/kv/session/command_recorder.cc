@@ -14,8 +14,9 @@ std::uint64_t unix_seconds_of(SessionHost& host) {
 
 void CommandRecorder::begin(const ParsedCommand& command, bool is_queued) {
   const bool own = command.own != nullptr;
-  running_ = {own, own ? command.own_index() : command.info->index,
-              is_queued ? Words{} : SlowLog::excerpt_of(command.words)};
+  running_ = Running{.index = own ? command.own_index() : command.info->index,
+                     .words = is_queued ? Words{} : SlowLog::excerpt_of(command.words),
+                     .own = own};
   restart_clock();
 }
 

@@ -43,9 +43,9 @@ class CommandRecorder {
 
  private:
   struct Running {
-    bool own;
     std::size_t index;
     Words words;  ///< For the slow log; empty: it is not logged.
+    bool own;
     bool has_failed = false;
     std::int64_t reply_bytes = 0;
   };

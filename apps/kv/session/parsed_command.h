@@ -13,10 +13,10 @@ struct ParsedCommand {
   const OwnCommand* own = nullptr;        ///< Null: the object's.
   const CommandInfo* info = nullptr;      ///< Null: the port's, or unknown.
   std::optional<CommandReply> refusal{};  ///< The error that the client gets in place of a result.
-  ErrorKind refusal_kind = ErrorKind::Object;
+  std::optional<BlockingForm> blocking{};
   std::uint32_t version = 0;  ///< The cluster version that it waits for; 0: none.
   bool runs_anyway = false;   ///< Even if that version does not come.
-  std::optional<BlockingForm> blocking{};
+  ErrorKind refusal_kind = ErrorKind::Object;
   bool is_for_script_cache = false;
   bool reads_user = false;          ///< It waits for the present rules of the connection's user.
   std::optional<bool> may_write{};  ///< As the store has told a node without a replica.
