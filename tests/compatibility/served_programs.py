@@ -2,7 +2,7 @@
 """Ordered multicast on the Redis ports of three nodes, which hierarchy.py runs.
 
 The guide's page runs ten nodes. This checks the commands, their errors, users, and the cursors of
-both ports through a restart.
+both ports and the output `reset` through restarts.
 """
 
 import contextlib
@@ -74,6 +74,13 @@ class Members(Servers):
 
     def is_ready(self, index: int) -> bool:
         return "joined" in str(ask(self.ports[index], f"{READ} 0")) and super().is_ready(index)
+
+    def passes_readyz(self, index: int) -> bool:
+        try:
+            with HTTP.open(f"http://{HOST}:{self.http_ports[index]}/readyz", timeout=60):
+                return True
+        except OSError:
+            return False
 
     def events(self, index: int, query: str) -> Any:
         url = f"http://{HOST}:{self.http_ports[index]}/programs/multicast/events?{query}"
@@ -207,10 +214,28 @@ def check_restart(members: Members) -> None:
     assert (answer["restarted"], answer["dropped"], len(answer["events"])) == (True, 1, len(found))
 
 
+def check_reset(members: Members) -> None:
+    """A node reports a loss of the group's state once, and not again at its next start."""
+    def resets(index: int) -> int:
+        with connected(members.ports[index]) as client:
+            return sum(output[0] == "reset" for output in client.say(f"{READ} 0")[1])
+
+    for index in range(3):
+        members.kill(index)
+    members.start(0, 1, 2)
+    assert all(resets(index) > 0 for index in range(3))
+    # Until the Oracle has recorded the others as full members, a restart could be another loss.
+    wait_until("all nodes are ready", lambda: all(map(members.passes_readyz, range(3))))
+    members.kill(1)  # This node has never sent a message.
+    members.start(1)
+    assert resets(1) == 0
+
+
 def check_served_programs() -> None:
     members = Members()
     with running(members):
         check_commands(members)
         check_users(members)
         check_restart(members)
+        check_reset(members)
     print("the Redis port serves multicast")

@@ -78,6 +78,7 @@ void Carrier::flush(Effects& effects) {
   emit_set(Out::Received, std::exchange(unreported_, {}), effects);
   if (!is_ordered_) return deliver_unordered(effects);
   log_.advance(streams_, effects);
+  record_generation(effects);
   report_done(effects);
 }
 
@@ -278,10 +279,24 @@ void Carrier::on_generation(std::uint64_t generation, Effects& effects) {
   done_.clear();
   const std::uint64_t position = initial_position(generation);
   if (in_same_generation(position, log_.position())) return log_.report(effects);
+  // The hierarchy names its generation at every start of this node. That is a loss only for an
+  // application that has taken part in another one, in this process or before a restart.
+  record_generation(effects);
+  // Release 0.4.0 has stored messages without their generation, which may thus be another one.
+  const bool has_taken_part = outbox_.generation() != 0 || outbox_.last() != 0;
+  const bool is_loss = has_taken_part && outbox_.generation() != generation;
   donor_.forget();
   fetcher_.stop();
   log_.restore(position, {}, streams_, effects);
-  emit_number(Out::Reset, generation, effects);
+  if (is_loss) emit_number(Out::Reset, generation, effects);
+}
+
+/// A later step than that of the `reset` records its generation, so a crash in between repeats the
+/// output instead of losing it.
+void Carrier::record_generation(Effects& effects) {
+  const std::uint64_t generation = generation_of(log_.position());
+  if (standing_ != Standing::Joining || log_.position() != initial_position(generation))
+    outbox_.set_generation(generation, effects);
 }
 
 void Carrier::report_done(Effects& effects) {

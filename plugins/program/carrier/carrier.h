@@ -66,6 +66,7 @@ class Carrier final : public Machine {
   void on_neighbours(const IntegerSet& addresses);
   void on_cleanup(const IntegerSet& numbers);
   void on_generation(std::uint64_t generation, Effects& effects);
+  void record_generation(Effects& effects);
   void report_done(Effects& effects);
 
   // Other carriers.

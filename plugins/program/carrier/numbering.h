@@ -54,6 +54,9 @@ inline constexpr unsigned batch_bits = 36;
 constexpr std::uint64_t initial_position(std::uint64_t generation) {
   return (generation - 1) << batch_bits;
 }
+constexpr std::uint64_t generation_of(std::uint64_t position) {
+  return (position >> batch_bits) + 1;
+}
 constexpr bool in_same_generation(std::uint64_t position, std::uint64_t other) {
   return position >> batch_bits == other >> batch_bits;
 }

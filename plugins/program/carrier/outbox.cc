@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "plugins/program/carrier/outbox.h"
 
+#include <utility>
+
 #include "core/base/assert.h"
 
 namespace parley::carrier {
@@ -42,6 +44,7 @@ void Outbox::read(ByteView record, PrincipalId self, Stream& own) {
     return;
   }
   cleaned_ = sequence;
+  if (in.remaining() > 0) generation_ = in.varint();
   own.clean(sequence);
   own.drop_cleaned();
 }
@@ -49,6 +52,16 @@ void Outbox::read(ByteView record, PrincipalId self, Stream& own) {
 void Outbox::add(std::uint64_t sequence, ByteView content, Effects& effects) {
   last_ = sequence;
   append(record_of(record_message, sequence, content), effects);
+}
+
+void Outbox::set_generation(std::uint64_t generation, Effects& effects) {
+  if (std::exchange(generation_, generation) != generation) append(cleaned_record(), effects);
+}
+
+SharedBytes Outbox::cleaned_record() const {
+  Bytes generation;
+  if (generation_ != 0) Writer{generation}.varint(generation_);
+  return record_of(record_cleaned, cleaned_, generation);
 }
 
 void Outbox::append(SharedBytes record, Effects& effects) {
@@ -61,9 +74,9 @@ void Outbox::trim(const Stream& own, Effects& effects) {
   if (is_trimmed(own)) return;
   cleaned_ = own.cleaned();
   last_ = std::max(last_, cleaned_);
-  append(record_of(record_cleaned, cleaned_), effects);
+  append(cleaned_record(), effects);
   if (appended_bytes_ < compact_after_bytes + 2 * own.open_bytes()) return;
-  std::vector<SharedBytes> chunks{record_of(record_cleaned, cleaned_)};
+  std::vector<SharedBytes> chunks{cleaned_record()};
   for (const auto& [sequence, message] : own.held()) {
     if (sequence <= cleaned_ || sequence > last_) continue;
     chunks.push_back(record_of(record_message, sequence, message.content));
@@ -77,6 +90,7 @@ void Outbox::encode(StateWriter& out) const {
   out.varint(index_.value);
   out.varint(last_);
   out.varint(cleaned_);
+  out.varint(generation_);
   out.varint(appended_bytes_);
 }
 
