@@ -2,13 +2,18 @@
 #include "plugins/store/rocksdb/engine.h"
 
 #include <rocksdb/cache.h>
+#include <rocksdb/file_system.h>
 #include <rocksdb/sst_partitioner.h>
 #include <rocksdb/table.h>
+#include <rocksdb/version.h>
 #include <rocksdb/wal_filter.h>
 #include <rocksdb/write_batch.h>
 
+#include <cstring>
+
 #include "core/base/codec.h"
 #include "plugins/store/disk/shortage.h"
+#include "plugins/store/rocksdb/wal_scan.h"
 
 namespace parley::rocksdb {
 namespace {
@@ -42,10 +47,56 @@ class StopAtGap final : public engine::WalFilter {
   std::uint64_t expected_ = 0;
 };
 
+/// A log file or manifest, which RocksDB reads in whole blocks.
+class GuardedLog final : public engine::FSSequentialFileOwnerWrapper {
+ public:
+  using FSSequentialFileOwnerWrapper::FSSequentialFileOwnerWrapper;
+
+  engine::IOStatus Read(std::size_t size, const engine::IOOptions& options, engine::Slice* result,
+                        char* scratch, engine::IODebugContext* debug) override {
+    engine::IOStatus status = target()->Read(size, options, result, scratch, debug);
+    if (!status.ok() || result->empty()) return status;
+    std::memmove(scratch, result->data(), result->size());
+    *result = {scratch, result->size()};
+    invalidate_foreign_types({reinterpret_cast<std::uint8_t*>(scratch), result->size()}, offset_);
+    offset_ += result->size();
+    return status;
+  }
+
+ private:
+  std::uint64_t offset_ = 0;
+};
+
+/// RocksDB loops forever if one flipped bit gives a record the type of a recycled log's record.
+/// Through this file system, it finds a wrong checksum there instead.
+class GuardedFiles final : public engine::FileSystemWrapper {
+ public:
+  GuardedFiles() : FileSystemWrapper(engine::FileSystem::Default()) {}
+
+  const char* Name() const override { return "parley.guarded_files"; }
+  engine::IOStatus NewSequentialFile(const std::string& path, const engine::FileOptions& options,
+                                     std::unique_ptr<engine::FSSequentialFile>* file,
+                                     engine::IODebugContext* debug) override {
+    engine::IOStatus status = target()->NewSequentialFile(path, options, file, debug);
+    const std::string name = std::filesystem::path{path}.filename();
+    if (status.ok() && (name.ends_with(".log") || name.starts_with("MANIFEST-")))
+      *file = std::make_unique<GuardedLog>(std::move(*file));
+    return status;
+  }
+};
+
 }  // namespace
+
+engine::Env& engine_environment() {
+  if constexpr (ROCKSDB_MAJOR < 8) return *engine::Env::Default();  // It has no such loop.
+  static engine::Env& guarded =
+      *engine::NewCompositeEnv(std::make_shared<GuardedFiles>()).release();
+  return guarded;
+}
 
 engine::Options engine_options(std::uint64_t segment_bytes) {
   engine::Options options;
+  options.env = &engine_environment();
   options.create_if_missing = true;
   options.paranoid_checks = true;
   options.info_log = std::make_shared<NoLog>();
@@ -94,10 +145,17 @@ Database open_database(engine::Options options, const std::string& directory, bo
   opened.filter = std::make_shared<StopAtGap>();
   options.wal_filter = opened.filter.get();
   options.create_if_missing = !read_only;
+  const auto open = [&](auto* db) {
+    return read_only ? engine::DB::OpenForReadOnly(options, directory, db)
+                     : engine::DB::Open(options, directory, db);
+  };
+#if ROCKSDB_MAJOR >= 10  // RocksDB 10 deprecates the raw pointer, and 11 removes it.
+  opened.status = open(&opened.db);
+#else
   engine::DB* raw = nullptr;
-  opened.status = read_only ? engine::DB::OpenForReadOnly(options, directory, &raw)
-                            : engine::DB::Open(options, directory, &raw);
+  opened.status = open(&raw);
   opened.db.reset(raw);
+#endif
   return opened;
 }
 

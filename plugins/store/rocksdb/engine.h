@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// How this store configures and opens RocksDB. Only the store's own sources include it.
+// How this store configures and opens RocksDB. Only the store and its tests include it.
 #pragma once
 
 #include <rocksdb/db.h>
@@ -21,6 +21,9 @@ inline engine::Slice slice(ByteView bytes) {
 inline ByteView view(const engine::Slice& bytes) {
   return view_of({bytes.data(), bytes.size()});
 }
+
+/// The environment of `engine_options`. It lives as long as the process.
+engine::Env& engine_environment();
 
 engine::Options engine_options(std::uint64_t segment_bytes);
 

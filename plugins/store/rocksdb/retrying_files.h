@@ -16,7 +16,7 @@ namespace parley::rocksdb {
 
 class RetryingFiles final : public engine::FileSystemWrapper {
  public:
-  RetryingFiles() : FileSystemWrapper(engine::FileSystem::Default()) {}
+  RetryingFiles() : FileSystemWrapper(engine_environment().GetFileSystem()) {}
 
   void set_retry(const disk::Retry& retry);
   /// Runs `call`, which takes `bytes` of space, until it succeeds or is not to be repeated.

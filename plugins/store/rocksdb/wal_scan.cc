@@ -190,6 +190,22 @@ Bytes encode_watermark(std::uint64_t synced_through) {
   return watermark;
 }
 
+void invalidate_foreign_types(std::span<std::uint8_t> content, std::uint64_t offset) {
+  constexpr std::uint8_t type_unknown = 0x7F;
+  if (offset % block_size != 0) return;
+  for (std::size_t begin = 0; begin < content.size(); begin += block_size) {
+    const std::size_t end = std::min(begin + block_size, content.size());
+    for (std::size_t at = begin; at + header_size <= end;) {
+      Reader header{content.subspan(at, header_size)};
+      header.u32();
+      at += header_size;
+      const std::size_t length = header.u16();
+      if (header.u8() > type_last) content[at - 1] = type_unknown;
+      at += length;
+    }
+  }
+}
+
 void scan_wal(const std::filesystem::path& file, ByteView content, WalScan& scan) {
   WalReader reader{file, scan};
   for (std::size_t at = 0; at < content.size(); at += block_size) {

@@ -14,6 +14,7 @@
 #include <filesystem>
 #include <functional>
 #include <optional>
+#include <span>
 #include <string>
 
 #include "core/base/bytes.h"
@@ -59,5 +60,9 @@ std::pair<std::uint64_t, std::uint64_t> sequences_of(ByteView batch);
 
 /// Scans all log files of `directory`, oldest first. Fails only if one cannot be read.
 Result<WalScan> scan_wal_files(const std::filesystem::path& directory, WalScan scan = {});
+
+/// Gives each fragment whose type this store never writes a type that RocksDB does not know.
+/// `content` was read at `offset` of its file, and stays unchanged unless a block begins there.
+void invalidate_foreign_types(std::span<std::uint8_t> content, std::uint64_t offset);
 
 }  // namespace parley::rocksdb

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 
+#include "plugins/store/rocksdb/engine.h"
 #include "plugins/store/rocksdb/layout.h"
 #include "tests/unit/plugins/store/durable_store_fixture.h"
 
@@ -124,12 +125,9 @@ TEST_F(RocksDbTest, ADirectoryThatCannotBeWrittenIsAnError) {
 /// Runs `use` on the database behind a closed store.
 template <class Use>
 void with_engine(const fs::path& directory, Use&& use) {
-  ::rocksdb::Options options;
-  options.create_if_missing = true;
-  ::rocksdb::DB* raw = nullptr;
-  ASSERT_TRUE(::rocksdb::DB::Open(options, directory.string(), &raw).ok());
-  const std::unique_ptr<::rocksdb::DB> db{raw};
-  use(*db);
+  const Database opened = open_database({}, directory.string(), /*read_only=*/false);
+  ASSERT_TRUE(opened.status.ok());
+  use(*opened.db);
 }
 
 TEST_F(RocksDbTest, AnotherDatabaseIsRefused) {
