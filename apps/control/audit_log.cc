@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/audit_log.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "apps/control/backup/restore_points.h"
 #include "apps/control/health/node_health.h"

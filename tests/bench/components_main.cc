@@ -3,7 +3,7 @@
 // ./dev bench components: protocols over properties on real processes over loopback: left alone,
 // while some of them are killed and come back, and while some join. In the end all that every
 // node recorded is held against what the program promises, as in simulation.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>

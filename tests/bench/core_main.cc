@@ -3,7 +3,7 @@
 // Prints what is measured on what, then the figures, then the ratios between
 // figures of this same run. Never fails because a machine is slow.
 #include <benchmark/benchmark.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <fstream>

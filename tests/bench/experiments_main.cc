@@ -2,7 +2,7 @@
 //
 // ./dev campaign experiments: runs what the paper of the Properties Framework ran, and sets its
 // figures beside the paper's, as a table, as JSON and as pictures.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <set>
 #include <sstream>

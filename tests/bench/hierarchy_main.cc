@@ -2,7 +2,7 @@
 //
 // ./dev bench hierarchy: what the Properties Framework costs. Whole hierarchies in virtual time,
 // with and without crashes, running CoordinatedPhases written by hand.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstdlib>
 #include <string>

@@ -2,7 +2,7 @@
 //
 // The key-value store over its Redis port, beside Redis, Valkey and etcd, in one run on
 // one machine. docs/performance/running-benchmarks.md says what is measured and how.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>

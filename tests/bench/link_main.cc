@@ -7,7 +7,7 @@
 //
 // A child process runs the answering node; this one runs the asking node. Prints
 // the deployment, then one line per number in flight.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>

@@ -2,7 +2,7 @@
 //
 // What programs cost: one protocol by hand, compiled and interpreted, and the tools around the
 // language; docs/performance/benchmarks.md says what is measured and how.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <fstream>

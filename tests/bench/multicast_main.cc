@@ -3,7 +3,7 @@
 // ./dev bench multicast: processes send each other messages over UDP on loopback, while datagrams
 // are lost and processes are killed and join. The run fails unless the delivery guarantees hold
 // and the memory of the long-lived processes stays flat.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>

@@ -4,7 +4,7 @@
 // libraft, each three processes on loopback with every commit synced:
 //
 //   bench_propose [--seconds S] [--rounds N] [--store NAME]
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <algorithm>

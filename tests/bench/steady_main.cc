@@ -3,7 +3,7 @@
 // ./dev campaign steady: the same load for minutes on four nodes, each a process. They replicate a
 // store, and run a program whose pool is trimmed by what a hierarchy finds out. Whatever they hold
 // must not grow.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <unistd.h>
 
 #include <CLI/CLI.hpp>

@@ -2,7 +2,7 @@
 //
 // ./dev campaign storms: every protocol over properties of apps/, compiled, in as many random
 // schedules of crashes, joins and false suspicions as one likes, each judged by its claims.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <charconv>
 #include <mutex>

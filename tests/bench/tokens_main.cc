@@ -3,7 +3,7 @@
 // ./dev bench tokens: what a token of coordinated_phases, compiled, costs on the way that it takes
 // in production: a frame, its evidence, a datagram, two threads on loopback. Every hierarchy has
 // two components, and a token that is always under way; more of them are more tokens in flight.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <netinet/in.h>
 #include <poll.h>
 #include <unistd.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "tests/torture/ledger.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 namespace parley::torture {
 

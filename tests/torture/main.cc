@@ -3,7 +3,7 @@
 // parley_torture: runs a replicated key-value store as real processes, hurts them
 // while clients write and read, and judges what the clients were told.
 // tests/torture/README.md says how to use it.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <unistd.h>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/backup/backup_file.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "apps/control/backup/restore_points.h"
 #include "apps/control/revision/field_codec.h"

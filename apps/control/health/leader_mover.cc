@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/health/leader_mover.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "apps/control/revision/electorate.h"
 #include "apps/control/revision/registry_frames.h"

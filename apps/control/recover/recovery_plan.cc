@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/recover/recovery_plan.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "apps/control/revision/differences.h"
 #include "apps/text/quantity.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/repair/recovery_steps.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "apps/assembly/backend_probe.h"
 #include "core/kernel/recovery/policy.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/revision/revision_history.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "apps/control/records/record.h"
 

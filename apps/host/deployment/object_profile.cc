@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/deployment/object_profile.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "apps/assembly/backend_probe.h"
 #include "apps/service/resp_settings.h"

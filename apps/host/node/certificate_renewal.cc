@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/node/certificate_renewal.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "apps/host/keys/certificate_files.h"
 #include "apps/host/os/log.h"

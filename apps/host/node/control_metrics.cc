@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/node/control_metrics.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "apps/control/backup/backup_monitor.h"
 #include "apps/control/code/object_codes.h"

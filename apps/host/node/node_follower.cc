@@ -2,6 +2,7 @@
 #include "apps/host/node/node_follower.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "apps/host/admin/request_audit.h"
 #include "apps/host/os/log.h"

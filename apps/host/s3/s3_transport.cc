@@ -4,7 +4,7 @@
 #include <botan/base64.h>
 #include <botan/hash.h>
 #include <curl/curl.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <array>
 #include <deque>

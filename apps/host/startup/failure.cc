@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/startup/failure.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "apps/host/os/log.h"
 #include "apps/text/diagnostics.h"

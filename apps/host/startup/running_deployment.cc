@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/startup/running_deployment.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "apps/assembly/make_tables.h"
 #include "apps/assembly/plugin_uses.h"

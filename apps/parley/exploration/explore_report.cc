@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/parley/exploration/explore_report.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "apps/text/json_writer.h"
 #include "apps/text/quantity.h"

@@ -3,7 +3,7 @@
 // Shows on a terminal how far a search through states is.
 #pragma once
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <chrono>
 

@@ -2,7 +2,7 @@
 //
 // The timeline of a history as one HTML file that needs nothing else: the
 // operations are data in it, a few lines of script draw them.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <set>

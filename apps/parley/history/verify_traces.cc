@@ -2,6 +2,7 @@
 #include "apps/parley/history/verify_traces.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <chrono>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/parley/migration/follow_command.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "apps/host/deployment/secret_file.h"
 #include "apps/parley/migration/replica_follower.h"

@@ -2,6 +2,7 @@
 #include "apps/parley/migration/source_check.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "apps/parley/migration/change_watch.h"
 #include "apps/parley/migration/source_settings.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/parley/monitor/web_pages.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <md4c-html.h>
 
 #include <cctype>

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // `parley backup list` and `verify`.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "apps/control/backup/backup_replay.h"
 #include "apps/host/startup/failure.h"

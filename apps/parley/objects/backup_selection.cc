@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/parley/objects/backup_selection.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "apps/host/s3/bucket_files.h"
 #include "apps/host/storage/local_files.h"

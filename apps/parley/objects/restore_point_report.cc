@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/parley/objects/restore_point_report.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "apps/control/audit_log.h"
 #include "apps/text/quantity.h"

@@ -4,7 +4,7 @@
 // the object's nodes is running, it can run them in this process for as long as it lives.
 #pragma once
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <variant>

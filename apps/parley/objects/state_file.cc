@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/parley/objects/state_file.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "core/base/codec.h"
 

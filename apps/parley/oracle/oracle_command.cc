@@ -2,6 +2,7 @@
 #include "apps/parley/oracle/oracle_command.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 #include <nlohmann/json.hpp>

@@ -2,7 +2,7 @@
 #include "apps/parley/plugins/validation.h"
 
 #include <fcntl.h>
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <sys/prctl.h>
 #include <unistd.h>
 

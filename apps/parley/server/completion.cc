@@ -2,7 +2,7 @@
 //
 // Shell completion: the scripts ask the command itself (`parley __complete`), so
 // they never go stale.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <string>

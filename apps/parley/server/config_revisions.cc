@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/parley/server/config_revisions.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "apps/control/backup/backup_file.h"
 #include "apps/host/deployment/text_file.h"

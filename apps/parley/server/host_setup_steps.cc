@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/parley/server/host_setup_steps.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "apps/host/keys/key_file.h"
 #include "apps/host/keys/system_entropy.h"

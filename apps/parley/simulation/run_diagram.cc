@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/parley/simulation/run_diagram.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "apps/lab/run/run_story.h"
 #include "apps/text/comma_separated.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/parley/stores/salvage_object.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <stdlib.h>
 
 #include <cerrno>

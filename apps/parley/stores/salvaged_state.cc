@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/parley/stores/salvaged_state.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "apps/service/object_status.h"
 #include "apps/service/partitions/session_partitions.h"

@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/parley/tuning/costs_file.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "apps/parley/tuning/settings_file.h"
 #include "apps/text/json_writer.h"

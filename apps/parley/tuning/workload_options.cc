@@ -2,6 +2,7 @@
 #include "apps/parley/tuning/workload_options.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 

@@ -2,7 +2,7 @@
 //
 // `parley __manual DIRECTORY` writes parley.1 and one manual page per subcommand. The build runs
 // it. The pages are made from the same declarations as --help, so the two cannot differ.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <array>
 #include <filesystem>

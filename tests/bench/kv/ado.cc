@@ -3,7 +3,7 @@
 // Stores written in the .ado language, compared with the hand-written `kv`. All use the same
 // backend, store and load. Each ratio compares two measurements of the same round, and counts
 // only calls that succeeded, because KVLock refuses a call while another client holds its lock.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

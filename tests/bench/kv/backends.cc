@@ -2,7 +2,7 @@
 //
 // Every backend under the same loads, in one short run. The backends take turns within each round,
 // so a drift in the machine's speed affects all of them alike.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

@@ -2,7 +2,7 @@
 //
 // The Byzantine backends against multi_paxos: pipelined puts in alternating rounds with the same
 // store, and the resident memory of the nodes during a long steady load.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <map>

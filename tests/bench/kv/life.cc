@@ -2,7 +2,7 @@
 //
 // What is not speed: memory for each key, and how long a node, a cluster or a
 // follower that was away take to come back.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <poll.h>
 
 #include <algorithm>

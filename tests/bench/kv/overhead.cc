@@ -3,7 +3,7 @@
 // What TLS links and monitoring cost in put throughput. The variants take turns in short slices, in
 // an order that rotates, and each ratio compares two slices of the same turn. A second cluster that
 // is identical to the baseline shows how large a ratio noise alone produces.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <array>

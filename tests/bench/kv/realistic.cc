@@ -2,7 +2,7 @@
 //
 // Workloads on data of the sizes that applications have. Small collections are packed and large
 // ones are trees, so a benchmark with one or two elements misses the cost of both.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <array>
 

@@ -3,7 +3,7 @@
 // Summaries of a figure that was measured once in each round.
 #pragma once
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cmath>
 #include <nlohmann/json.hpp>

@@ -4,7 +4,7 @@
 // against themselves with more keys, a slow disk or a compiled backend. The two sides
 // of a ratio run right after each other, in an order that alternates from round to round. The
 // report is one Markdown table. A missed target does not change the exit status.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <poll.h>
 
 #include <algorithm>

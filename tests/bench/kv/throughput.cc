@@ -3,7 +3,7 @@
 // Puts and gets of every system. A round measures all systems one after the other,
 // each on an empty store of its own, and there are several rounds: what drifts on
 // the machine meets all of them. Ratios are of one round's figures.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <algorithm>
 #include <map>

@@ -2,7 +2,7 @@
 //
 // Distinct states a second: `parley check`, TLC on the specification that Parley writes, and
 // SPIN on a model written for it. All count the same states: no symmetry, no reduction.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <cstdlib>
 #include <fstream>

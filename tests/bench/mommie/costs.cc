@@ -3,7 +3,7 @@
 // Where the time of a committed call goes, with stopwatches around what the kernel calls. They
 // cost something themselves, which is measured and taken off, so these runs are not those that
 // say how fast it is.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <sys/mman.h>
 
 #include <new>

@@ -2,7 +2,7 @@
 //
 // The price of abstraction: committed calls a second of the same cluster with one protocol in
 // its three forms.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <nlohmann/json.hpp>
 

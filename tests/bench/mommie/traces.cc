@@ -2,7 +2,7 @@
 //
 // Events a second of `parley verify trace`, on what three nodes did that write to each other all
 // the time: about every second event has a transition fire.
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include <fstream>
 #include <nlohmann/json.hpp>

@@ -2,7 +2,7 @@
 //
 // Debian's libraft (canonical/raft) with its own transport and its own log on disk,
 // as its documentation sets them up.
-#include <fmt/core.h>
+#include <fmt/format.h>
 #include <uv.h>
 
 #include <cstdlib>
