@@ -3,21 +3,32 @@
 """Upgrades loaded clusters node by node, and checks that no write and no setting is lost.
 
 Each node has its own folder, as on separate hosts, and each host's file has another `clients_max`.
+A cluster of 0.4.0 or later also runs C plugins that were built with that release's header, and a
+continuous backup, which is restored to times before, during and after the upgrade.
 """
 
 import argparse
-import itertools
 import json
+import math
+import re
 import shutil
 import subprocess
 import sys
-import threading
+import time
 from collections.abc import Callable
+from datetime import datetime
 from pathlib import Path
 
 from servers import HOST, Servers, as_map, ask, running, wait_until
+from upgrade_load import CounterWriter, ListWriter, Writer
 
 MEMBERS = [0, 1, 2]
+C_PLUGINS = {"authenticator": "pair_mac", "object": "hit_counter"}
+
+
+def release_of(build: Path) -> list[int]:
+    words = subprocess.check_output([build / "bin/parley", "--version"], text=True).split()
+    return [int(part) for part in words[1].split(".")]
 
 
 class MixedCluster(Servers):
@@ -31,6 +42,10 @@ class MixedCluster(Servers):
         self.backend = backend
         self.has_oracle = backend != "multi_paxos"
         self.members = MEMBERS
+        self.first_release = release_of(build)
+        self.has_extras = self.first_release >= [0, 4, 0]  # The C plugins and the backup.
+        if self.has_extras:
+            self.build_c_plugins()
         (self.folder / "kv.toml").write_text(self.deployment(0))
         subprocess.run(
             [self.program(0), "keys", "gen", self.folder / "kv.toml"],
@@ -42,6 +57,14 @@ class MixedCluster(Servers):
             (self.home(index) / "data/keys").mkdir(mode=0o700, parents=True)
             shutil.copytree(self.folder / keys, self.home(index) / keys)
             self.write_file(index)
+
+    def build_c_plugins(self) -> None:
+        (self.folder / "my_plugins").mkdir()
+        for kind, name in C_PLUGINS.items():
+            new = [str(self.program(0)), "plugins", "new", "--language", "c", "--kind", kind, name]
+            build = ["cc", "-shared", "-fPIC", "-o", f"my_plugins/{name}.so", f"{name}/{name}.c"]
+            for words in (new, build):
+                subprocess.run(words, cwd=self.folder, check=True, stdout=subprocess.DEVNULL)
 
     def home(self, index: int) -> Path:
         return self.folder / f"host{index}"
@@ -58,10 +81,12 @@ class MixedCluster(Servers):
         return 1000 + index
 
     def deployment(self, host: int) -> str:
+        served = ["ado", "hits"] if self.has_extras else ["ado"]
+        mechanism = "pair_mac" if self.has_extras else "hmac_sha256"
         text = f"""schema = 1
 deployment = {{ name = "kv", data_dir = "data" }}
-resp = {{ object = "kv", serve = ["ado"], clients_max = {self.clients_max(host)} }}
-authentication = [{{ from = "*", mechanisms = ["hmac_sha256"] }}]
+resp = {{ object = "kv", serve = {served}, clients_max = {self.clients_max(host)} }}
+authentication = [{{ from = "*", mechanisms = ["{mechanism}"] }}]
 [principals]
 """
         for index, port in enumerate(self.ports):
@@ -75,6 +100,11 @@ authentication = [{{ from = "*", mechanisms = ["hmac_sha256"] }}]
             text += "configuration = 'oracle'\n"
         if self.has_oracle:
             text += "[[object]]\nname = 'oracle'\ntype = 'oracle'\n"
+            text += f"backend = 'multi_paxos'\n{self.placement(MEMBERS)}"
+        if self.has_extras:
+            text += f"[plugins]\ndirectories = ['{self.folder}/my_plugins']\n"
+            text += f"[backup]\ndirectory = '{self.folder}/backup'\ninterval = '1s'\n"
+            text += "[[object]]\nname = 'hits'\ntype = 'hit_counter'\n"
             text += f"backend = 'multi_paxos'\n{self.placement(MEMBERS)}"
         # A compiled plugin, whose version differs between the releases.
         text += "[[object]]\nname = 'ado'\ntype = 'kvlock_kv'\n"
@@ -93,12 +123,15 @@ authentication = [{{ from = "*", mechanisms = ["hmac_sha256"] }}]
         words = [str(self.program(0)), *verb.split(), "kv.toml", *arguments]
         return subprocess.run(words, cwd=self.home(0), capture_output=True, text=True, timeout=300)
 
-    def change(self, verb: str, *arguments: str) -> tuple[str, list[str]]:
-        """Returns the state of the change, and the steps that are not done."""
-        done = self.parley(verb, "--json", *arguments)
+    def output_of(self, verb: str, *arguments: str) -> str:
+        done = self.parley(verb, *arguments)
         if done.returncode != 0:
             raise RuntimeError(f"{verb} exited with {done.returncode}: {done.stdout}{done.stderr}")
-        report = json.loads(done.stdout)
+        return done.stdout
+
+    def change(self, verb: str, *arguments: str) -> tuple[str, list[str]]:
+        """Returns the state of the change, and the steps that are not done."""
+        report = json.loads(self.output_of(verb, "--json", *arguments))
         return report["state"], [step["text"] for step in report["steps"] if not step["done"]]
 
     def stop(self, index: int) -> None:
@@ -112,6 +145,11 @@ authentication = [{{ from = "*", mechanisms = ["hmac_sha256"] }}]
             self.stop(index)
         self.builds[index] = build.resolve()
         self.start(index)
+
+    def end_of_backup(self, name: str) -> float:
+        """Returns the latest time to which the object can be restored, or 0."""
+        ends = re.findall(r"covers \S+ to (\S+)", self.parley("backup list", name).stdout)
+        return max((datetime.fromisoformat(end).timestamp() for end in ends), default=0)
 
     def has_equal_replicas(self) -> bool:
         output = self.parley("objects verify", "kv").stdout
@@ -130,43 +168,15 @@ authentication = [{{ from = "*", mechanisms = ["hmac_sha256"] }}]
         wait_until("the ADO has its value", lambda: ask(port, "PARLEY.CALL ado get k") == "v")
 
     def check_client_control(self, index: int) -> None:
-        """Once all members are upgraded, a pause may name the stopped nodes, but no others."""
+        """Once all members run 0.4.0 or later, a pause may name the stopped nodes, but no other."""
         is_upgraded = all(self.builds[member] == self.builds[index] for member in MEMBERS)
+        reaches_peers = is_upgraded or self.first_release >= [0, 4, 0]
         stopped = ", ".join(f"r{i}" for i in range(len(self.ports)) if i not in self.processes)
         for command in ("KILL TYPE pubsub", "KILL ID 999999999", "PAUSE 0", "UNPAUSE"):
             reply = str(ask(self.ports[index], f"CLIENT {command}"))
-            names_stopped = is_upgraded and "PAUSE" in command and f"by {stopped};" in reply
+            names_stopped = reaches_peers and "PAUSE" in command and f"by {stopped};" in reply
             if reply not in ("0", "OK") and not names_stopped:
                 raise RuntimeError(f"r{index} answered CLIENT {command} with {reply}")
-
-
-class Writer(threading.Thread):
-    """Appends increasing numbers to its own list, through one node."""
-
-    def __init__(self, port: int) -> None:
-        super().__init__(daemon=True)
-        self.port = port
-        self.acknowledged: list[int] = []
-        self.stopping = threading.Event()
-        self.start()
-
-    def run(self) -> None:
-        for number in itertools.count():
-            succeeded = str(ask(self.port, f"RPUSH {self.port} {number}")).isdigit()
-            if succeeded:
-                self.acknowledged.append(number)
-            if self.stopping.wait(0.002 if succeeded else 0.01):
-                return
-
-    def await_progress(self, writes: int) -> None:
-        wanted = len(self.acknowledged) + writes
-        wait_until("writes succeed", lambda: len(self.acknowledged) >= wanted)
-
-    def is_stored_at(self, port: int) -> bool:
-        stored = ask(port, f"LRANGE {self.port} 0 -1")
-        wanted = [str(number) for number in self.acknowledged]
-        known = set(wanted)
-        return isinstance(stored, list) and [each for each in stored if each in known] == wanted
 
 
 class Upgrade:
@@ -178,13 +188,44 @@ class Upgrade:
         self.new = new
         self.writes_per_step = 100
         wait_until("ado serves", lambda: ask(cluster.ports[0], "PARLEY.CALL ado set k v") == "OK")
-        self.writers = [Writer(cluster.ports[index]) for index in MEMBERS]
+        self.writers_of: dict[str, list[Writer]] = {
+            "kv": [ListWriter(cluster.ports[index]) for index in MEMBERS]
+        }
+        if cluster.has_extras:
+            self.writers_of["hits"] = [CounterWriter(cluster.ports[1])]
+        self.writers = [writer for writers in self.writers_of.values() for writer in writers]
+        self.restore_points: list[tuple[str, float]] = []
+
+    def await_writes(self) -> None:
+        for writer in self.writers:
+            writer.await_progress(self.writes_per_step)
+
+    def note_restore_point(self) -> None:
+        """Waits until the backup has all writes so far, and remembers a time that it covers."""
+        if not self.cluster.has_extras:
+            return
+        wanted = time.time() + CounterWriter.LATENESS
+        for name in self.writers_of:
+            wait_until(f"{name} is backed up", lambda: self.cluster.end_of_backup(name) > wanted)
+            self.restore_points.append((name, self.cluster.end_of_backup(name)))
+
+    def check_writes(self, name: str, moment: float, problem: str) -> None:
+        # Only the hosts of a plugin's object take its calls.
+        ports = self.cluster.ports if name == "kv" else [self.cluster.ports[i] for i in MEMBERS]
+        for writer in self.writers_of[name]:
+            if not all(writer.is_stored_at(port, moment) for port in ports):
+                raise RuntimeError(f"{name}: {problem}")
+
+    def check_restores(self) -> None:
+        self.cluster.output_of("backup verify")
+        for name, moment in self.restore_points:
+            self.cluster.output_of("backup restore", name, "--to", f"@{moment:.3f}", "--replace")
+            self.check_writes(name, moment, f"THE RESTORE TO @{moment:.3f} HAS OTHER WRITES")
 
     def replace(self, *steps: tuple[int, Path]) -> None:
         for index, build in steps:
             self.cluster.replace(index, build)
-            for writer in self.writers:
-                writer.await_progress(self.writes_per_step)
+            self.await_writes()
             self.cluster.check_settings()
             self.cluster.check_compiled_object(index)
             if build == self.new:
@@ -193,7 +234,9 @@ class Upgrade:
     def replace_members(self) -> None:
         """The second node is also rolled back once, which must work until the last is upgraded."""
         old, new = self.old, self.new
-        self.replace((2, old), (0, new), (1, new), (1, old), (1, new), (2, new))
+        self.replace((2, old), (0, new), (1, new))
+        self.note_restore_point()
+        self.replace((1, old), (1, new), (2, new))
 
     def expect_applied(self, *arguments: str) -> None:
         state, steps = self.cluster.change("apply", "--timeout", "120s", *arguments)
@@ -246,10 +289,15 @@ class Upgrade:
         for writer in self.writers:
             writer.stopping.set()
             writer.join()
-        if not all(writer.is_stored_at(port) for writer in self.writers for port in cluster.ports):
-            raise RuntimeError("SOME WRITES ARE LOST OR REPEATED")
+        for name in self.writers_of:
+            self.check_writes(name, math.inf, "SOME WRITES ARE LOST OR REPEATED")
         count = sum(len(writer.acknowledged) for writer in self.writers)
-        return f"all {count} acknowledged writes are stored once and in order"
+        result = f"all {count} acknowledged writes are stored once and in order"
+        if not cluster.has_extras:
+            return result
+        self.note_restore_point()
+        self.check_restores()
+        return f"{result}, and {len(self.restore_points)} restores have the writes of their time"
 
 
 CASES: dict[str, Callable[[Upgrade], None]] = {
@@ -265,6 +313,8 @@ def upgrade(old: Path, new: Path, backend: str, case: str) -> bool:
     with running(cluster):
         run = Upgrade(cluster, old, new)
         try:
+            run.await_writes()
+            run.note_restore_point()
             CASES[case](run)
             print(f"{backend}, {case}: {run.finish()}", flush=True)
             return True

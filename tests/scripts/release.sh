@@ -4,7 +4,7 @@
 # What each job of `./dev check-release` does. check_release.py chooses the jobs, and remembers
 # their results. Sourced by `dev`.
 
-declare -rA release_commits=([0.2.0]=e11019e1 [0.3.0]=5099df82)
+declare -rA release_commits=([0.2.0]=e11019e1 [0.3.0]=5099df82 [0.4.0]=9cfddc7e)
 
 # The tests in tests/packaging would skip themselves, which must not pass for a release check.
 require_namespaces() {
@@ -12,13 +12,12 @@ require_namespaces() {
     fail "the stages packages and distribution need root and Linux namespaces"
 }
 
-# release_build RELEASE: prints its build folder. PARLEY_PREVIOUS_BUILD names one of 0.3.0.
+# release_build RELEASE: prints its build folder. A variable such as PARLEY_BUILD_0_4_0 names an
+# existing one, and PARLEY_PREVIOUS_BUILD, which the test of the chart reads too, one of 0.3.0.
 release_build() {
-  if [[ $1 == 0.3.0 && -n ${PARLEY_PREVIOUS_BUILD:-} ]]; then
-    echo "$PARLEY_PREVIOUS_BUILD"
-  else
-    echo "build/releases/$1/build"
-  fi
+  local variable=PARLEY_BUILD_${1//./_}
+  if [[ $1 == 0.3.0 && -z ${!variable:-} ]]; then variable=PARLEY_PREVIOUS_BUILD; fi
+  echo "${!variable:-build/releases/$1/build}"
 }
 
 build_release() {
@@ -30,28 +29,91 @@ build_release() {
   fi
 }
 
-prepare_upgrades() {
-  ensure_packages python3 curl redis-tools
-  verb_build
-  build_release 0.2.0
-  build_release 0.3.0
-  # The scripts of 0.3.0 run against this source. Two of their steps expect failures that Parley now
-  # prevents (CHANGELOG.md): an upgrade that is abandoned, and the exit of an emptied node.
+# The scripts of earlier releases run against this source. Edit one only where it expects a result
+# that CHANGELOG.md lists as corrected.
+correct_old_scripts() {
+  local of_0_3_0=build/releases/0.3.0/tests/compatibility
+  local of_0_4_0=build/releases/0.4.0/tests/compatibility
+  # Parley now prevents an upgrade that is abandoned, and the exit of an emptied node.
   sed -i -e 's/"abandoned", hosts.apply(1, status=1)/"trial", hosts.apply(1, status=78)/' \
     -e '/pop(2).wait(60), 74/,/hosts.start(2)/c\        hosts.apply(0, "--renew", "kv")' \
-    build/releases/0.3.0/tests/compatibility/changes.py
+    "$of_0_3_0/changes.py"
+  # A node that has lost its revision fetches it from a peer, instead of exiting.
+  sed -i '/"revision is missing", hosts.parley(0, "run"/d' {"$of_0_3_0","$of_0_4_0"}/changes.py
+  # A store that a majority has founded stops when the absent founder brings another history.
+  sed -i '/"r1 meets r0"/,/"GET first", "2"/{/"r1 meets r0"/!d}' "$of_0_4_0/changes.py"
+  # A pause needs a quorum instead of every node, so its errors no longer name absent nodes.
+  sed -i -E '/expect\("(by r|not confirmed).*"CLIENT (PAUSE 0|UNPAUSE)"/d' \
+    "$of_0_4_0/notifications.py"
+  # A founder may compile its own build of a plugin.
+  sed -i '/def test_a_founder_whose_build_differs_beyond/,/from another source/d' \
+    "$of_0_4_0/plugin_upgrades.py"
 }
 
-# upgrade_job documents | first_steps | changes | RELEASE CASE
+prepare_upgrades() {
+  local release
+  ensure_test_tools
+  verb_build parley parley_node every_plugin parley_torture
+  for release in "${!release_commits[@]}"; do build_release "$release"; done
+  correct_old_scripts
+}
+
+# Runs the pages that release 0.4.0 tested, in its order, since some use the files of earlier ones.
+run_manual_of_0_4_0() {
+  local old=$PWD/build/releases/0.4.0 pages
+  mapfile -t pages < <(cd "$old" && printf '%s\n' *.md {docs,docs/*,oracle}/*.md \
+    apps/examples/*/README.md | grep -v ^docs/codes/ | LC_ALL=C sort)
+  "$old/tests/e2e/run_documents.sh" "$old" "$PWD/build" "${pages[@]}"
+}
+
+# run_first_steps RELEASE: these scripts use `raft` as their example of a backend that does not
+# exist, so they get a copy of the build without that plugin.
+run_first_steps() {
+  local copy=build/releases/without_raft
+  rm -rf "$copy"
+  mkdir "$copy"
+  cp -a --link build/{bin,lib,plugins,share} "$copy"
+  rm "$copy/plugins/backend/raft.so"
+  /usr/bin/python3 -B "build/releases/$1/tests/compatibility/first_steps.py" "$copy"
+}
+
+# run_script_of_0_4_0 NAME: with the arguments that the tests of that release gave it.
+run_script_of_0_4_0() {
+  local script=build/releases/0.4.0/tests/compatibility/$1.py arguments
+  local reworded=test_a_rebuilt_file_waits_for_an_apply
+  case $1 in
+    changes | losses) arguments=("$PWD/build") ;;
+    plugin_upgrades)
+      echo "SKIPPED $reworded, which compares the wording of a message"
+      mapfile -t arguments < <(grep -o 'test_\w*(self)' "$script" | grep -v "$reworded" |
+        sed 's/\(.*\)(self)/UpgradeTest.\1/')
+      arguments=("$PWD/build" "${arguments[@]}")
+      ;;
+    hierarchy) arguments=("$PWD/build" 8) ;;
+    notifications) arguments=(--build "$PWD/build") ;;
+    follows) arguments=(--build "$PWD/build" --seeds 8) ;;
+    failover) arguments=(--build "$PWD/build" --faults kill) ;;
+    applications) arguments=(--build "$PWD/build" --jobs 600 redis-py bullmq) ;;
+    backends) arguments=(--build "$PWD/build" --cluster simulated --jobs 1) ;;
+    *) fail "release-job: release 0.4.0 ran no script '$1'" ;;
+  esac
+  /usr/bin/python3 -B "$script" "${arguments[@]}"
+}
+
+# upgrade_job documents | first_steps | changes | 0.4.0 manual | 0.4.0 scripts NAME | RELEASE CASE
 upgrade_job() {
   local old=$PWD/build/releases/0.3.0
-  case $1 in
+  case $* in
+    '0.4.0 manual') run_manual_of_0_4_0 ;;
+    '0.4.0 scripts first_steps') run_first_steps 0.4.0 ;;
+    '0.4.0 scripts '*) run_script_of_0_4_0 "$3" ;;
     documents)
       "$old/tests/e2e/run_documents.sh" "$old" "$PWD/build" \
         docs/runbooks/{backup-restore,grow-cluster,replace-node,rotate-keys,upgrade}.md \
         docs/operating/{apply,install,links,reload}.md
       ;;
-    first_steps | changes) /usr/bin/python3 -B "$old/tests/compatibility/$1.py" build ;;
+    first_steps) run_first_steps 0.3.0 ;;
+    changes) /usr/bin/python3 -B "$old/tests/compatibility/changes.py" build ;;
     *)
       /usr/bin/python3 -B tests/compatibility/upgrade.py "$(release_build "$1")" build --case "$2"
       ;;
@@ -89,6 +151,7 @@ prepare_jobs() {
       verb_build
       ;;
     upgrade/) prepare_upgrades ;;
+    libraries/) build_with_current_libraries ;;
     *) fail "release-job: there is no stage '$1'" ;;
   esac
 }
@@ -153,6 +216,7 @@ verb_release_job() {
     migration/cut_overs) /usr/bin/python3 -B tests/compatibility/follows.py --all-rows --seeds 0 ;;
     monitoring/incidents) PARLEY_BROWSER_TEST=incidents_test.cjs tests/e2e/dashboard/run.sh build ;;
     upgrade/*) upgrade_job "${parts[@]:1}" ;;
+    libraries/conda_forge) test_current_libraries ;;
     distribution/debian_13) distribution_job ;;
     *) fail "release-job: there is no job '$1'" ;;
   esac
