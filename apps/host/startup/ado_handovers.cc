@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/startup/ado_handovers.h"
 
-#include <fmt/core.h>
+#include <fmt/format.h>
 
 #include "core/api/object.h"
 #include "core/kernel/catalogue.h"
