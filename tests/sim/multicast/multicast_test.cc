@@ -271,6 +271,26 @@ TEST_P(MulticastTest, NumbersContinueAfterAllMembersRestart) {
   EXPECT_EQ(multicast_check::check_each_delivery(group.lives), "");
 }
 
+TEST_P(MulticastTest, OnlyANodeThatTookPartBeforeALossOutputsResetAndOnlyOnce) {
+  SimulatedGroup& group = form(1, 4);
+  group.send(0);
+  ASSERT_EQ(group.verdict(), "");
+  const auto join = [&](const std::vector<std::uint32_t>& nodes) {
+    for (const std::uint32_t node : nodes) group.start(node);
+    EXPECT_TRUE(group.eventually([&] { return group.all_have_joined(); }));
+    group.rest(2s);
+    return std::exchange(group.resets, 0);
+  };
+  for (std::uint32_t node = 0; node < 4; ++node) group.kill(node);
+  // The nodes may rejoin in several generations, each of which is a loss.
+  EXPECT_EQ(join({0, 1, 2, 3}) >= 4, GetParam());
+  for (const std::uint32_t node : {0U, 3U}) {
+    group.kill(node);
+    EXPECT_EQ(join({node}), 0U) << node;
+  }
+  EXPECT_EQ(join({4}), 0U);
+}
+
 // Goal: candidates and excluded members that knew the lost root neither diverge nor get stuck.
 TEST_P(MulticastTest, TheGroupContinuesAfterItLosesItsLastFullMember) {
   SimulatedGroup& group = form(1, 5);
