@@ -96,6 +96,7 @@ AgentMachine::AgentMachine(AgentSpec spec, bool stalls)
                   plan_->spec.components),
       detours_(plan_->spec.self, plan_->spec.components),
       rejoin_(oracle_options(plan_->spec, plan_->shape), plan_->spec.topology.domain),
+      removed_(oracle_options(plan_->spec, plan_->shape), plan_->spec.topology.domain),
       progress_(plan_->spec.self, plan_->stack.period, plan_->spec.topology.detector.heartbeat) {}
 
 /// What the stack does, as effects of this step.
@@ -197,6 +198,7 @@ void AgentMachine::set_members(const Membership& membership) {
   if (membership.epoch <= Epoch{1}) return;
   components_ = membership.members;
   known_nodes_ = membership.members | membership.learners;
+  removed_.set_removed(membership.learners);
   oracle_.allow_growth();
   neighbours_.add_components(components_);
   detours_.set_components(components_);
@@ -337,7 +339,7 @@ void AgentMachine::on_leave(RequestId request, Effects& effects) {
 }
 
 void AgentMachine::on_answered(const Answered& answered, Effects& effects) {
-  if (rejoin_.on_answer(answered)) return;
+  if (removed_.on_answer(answered, neighbours_, effects) || rejoin_.on_answer(answered)) return;
   switch (oracle_.on_answer(answered.request, answered.value, effects)) {
     case Oracles::News::None:
       return;
@@ -443,6 +445,7 @@ void AgentMachine::on_beat(Effects& effects) {
     neighbours_.beat(nothing, nothing);
   } else if (!is_silent()) {
     watch_neighbours(effects);
+    removed_.beat(neighbours_, effects);
     note_laggards(effects);
   }
   progress_.beat(neighbours_, detours_);
@@ -511,6 +514,7 @@ ComponentHealth AgentMachine::health() const {
     return was_excluded_ ? ComponentHealth::Excluded : ComponentHealth::Joining;
   }
   if (is_silent()) return ComponentHealth::NoOracle;
+  if (removed_.is_awaited(neighbours_)) return ComponentHealth::AwaitsRemoved;
   if (progress_.is_stalled()) return ComponentHealth::Stalled;
   if (stack_.incarnation() == 0 || stack_.is_void()) return ComponentHealth::Joining;
   if (!progress_.counts_from(1)) return ComponentHealth::GroupIsCandidate;
@@ -526,6 +530,7 @@ void AgentMachine::encode(StateWriter& out) const {
   out.flag(is_gone_);
   detours_.encode(out);
   rejoin_.encode(out);
+  removed_.encode(out);
   progress_.encode(out);
   losses_.encode(out);
   out.flag(was_excluded_);

@@ -16,6 +16,7 @@
 #include "oracle/hierarchy/oracles.h"
 #include "oracle/hierarchy/progress_watch.h"
 #include "oracle/hierarchy/rejoin_delay.h"
+#include "oracle/hierarchy/removed_members.h"
 #include "oracle/hierarchy/stack.h"
 #include "oracle/hierarchy/stall_detector.h"
 #include "oracle/hierarchy/state_loss.h"
@@ -41,6 +42,7 @@ enum class ComponentHealth : std::uint8_t {
   StaysOut,
   Leaving,
   NoOracle,
+  AwaitsRemoved,
   Stalled,
   Candidate,
   GroupIsCandidate,
@@ -109,6 +111,7 @@ class AgentMachine final : public Machine {
   Neighbours neighbours_;
   Detours detours_;
   RejoinDelay rejoin_;
+  RemovedMembers removed_;
   ProgressWatch progress_;
   StateLossWatch losses_{};
   HierarchyPart part_{};

@@ -25,6 +25,9 @@ std::string hierarchy_unready_reason(const Machine& machine) {
       return "the component is leaving its hierarchy";
     case ComponentHealth::NoOracle:
       return "the component's Oracle has not replied for a whole lease period";
+    case ComponentHealth::AwaitsRemoved:
+      return "the component waits for the last full member, which was removed from the hierarchy; "
+             "see `parley oracle status` and docs/operating/hierarchy-faults.md";
     case ComponentHealth::Stalled:
       return "the rounds of the hierarchy have stalled";
     case ComponentHealth::Candidate:

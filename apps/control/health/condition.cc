@@ -111,6 +111,7 @@ constexpr ConditionRule rules_by_kind[] = {
     // An object has fewer members than it should, or an apply has not added one yet. A standby that
     // has taken a failed member's place counts as a member. `parley status` also reports it while a
     // node does not count a running member as working, as for a moment after that member's start.
+    // The Oracle of a domain has it once removals leave the domain with fewer than three nodes.
     {ConditionKind::MemberMissing, "member_missing", ConditionEffect::Degraded,
      "Bring the missing member back before you stop another. If it runs, see why it is not ready. "
      "Replace it only if its disk is lost. If a change was abandoned, apply the file again."},

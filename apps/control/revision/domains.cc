@@ -3,14 +3,26 @@
 
 #include <algorithm>
 
+#include "apps/text/quantity.h"
 #include "core/api/configuration.h"
 
 namespace parley::revision {
 namespace {
 
+/// The deployment's reader puts a domain's Oracle on so many nodes, if the domain has them.
+constexpr std::size_t domain_oracle_members = 3;
+
 /// The first wire leads to the Oracle above the domains, and each further one to that of a domain.
 bool has_domains(const ProgramEntry& program) {
   return !program.topology.empty() && program.wires.size() > 1;
+}
+
+bool is_domain_oracle(InstanceId object, const Deployment& deployment) {
+  return std::ranges::any_of(deployment.programs, [&](const ProgramEntry& program) {
+    return has_domains(program) && std::ranges::any_of(program.wires, [&](const Wire& wire) {
+             return wire.from == port_configuration && wire.to == object;
+           });
+  });
 }
 
 bool is_wired_to_name(const ProgramEntry& program, const Deployment& deployment,
@@ -40,12 +52,7 @@ std::pair<std::vector<Wire>, std::vector<Wire>> lasting_wires(const ProgramEntry
 }
 
 bool is_of_closing_domain(InstanceId object, const Deployment& running, const Deployment& wanted) {
-  const auto serves_domain_of = [&](const ProgramEntry& program) {
-    return has_domains(program) && std::ranges::any_of(program.wires, [&](const Wire& wire) {
-             return wire.from == port_configuration && wire.to == object;
-           });
-  };
-  return std::ranges::any_of(running.programs, serves_domain_of) &&
+  return is_domain_oracle(object, running) &&
          wanted.removed().includes(running.object(object)->hosts());
 }
 
@@ -63,6 +70,37 @@ bool skip_closed_domain(std::vector<std::string>& principals, const Deployment& 
   while (principals.size() % domain != 0)
     principals.push_back("unused#" + std::to_string(principals.size()));
   return principals.size() > known;
+}
+
+std::size_t lost_oracle_members(InstanceId object, const Deployment& deployment) {
+  if (!is_domain_oracle(object, deployment)) return 0;
+  const ObjectEntry& oracle = *deployment.object(object);
+  const auto domain = static_cast<std::size_t>(oracle.object.config.integer("domain"));
+  const std::size_t first = oracle.hosts().members().front().value / domain * domain;
+  const std::size_t end = std::min(first + domain, deployment.principals.size());
+  std::size_t present = 0;
+  for (std::size_t node = first; node < end; ++node) {
+    if (!deployment.principals[node].removed) ++present;
+  }
+  return std::min(end - first, domain_oracle_members) - std::min(present, domain_oracle_members);
+}
+
+std::vector<std::string> small_oracle_warnings(const Deployment& running,
+                                               const Deployment& wanted) {
+  std::vector<std::string> warnings;
+  for (const ObjectEntry& now : wanted.objects) {
+    const std::size_t members = now.membership.members.size();
+    if (members >= domain_oracle_members || !is_domain_oracle(now.instance, wanted)) continue;
+    const auto was = std::ranges::find(running.objects, now.name, &ObjectEntry::name);
+    if (was != running.objects.end() && was->hosts() - running.removed() == now.hosts()) continue;
+    warnings.push_back("the domain of " + now.name + " will have only " +
+                       quantity(members, "node") + ", so its Oracle tolerates no failure" +
+                       (lost_oracle_members(now.instance, wanted) > 0
+                            ? ", and the cluster will be degraded"
+                            : "") +
+                       "; see docs/operating/hierarchy-faults.md");
+  }
+  return warnings;
 }
 
 }  // namespace parley::revision

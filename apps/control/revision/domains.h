@@ -28,4 +28,11 @@ bool is_of_closing_domain(InstanceId object, const Deployment& running, const De
 /// the Oracle above would ignore as outdated. Returns whether it has appended any.
 bool skip_closed_domain(std::vector<std::string>& principals, const Deployment& wanted);
 
+/// How many members a domain's Oracle lacks because nodes of the domain were removed. New nodes
+/// join only the last domain, so they do not replace those. It is 0 for any other instance.
+std::size_t lost_oracle_members(InstanceId object, const Deployment& deployment);
+
+/// One warning for each domain whose Oracle a change leaves with too few members for a failure.
+std::vector<std::string> small_oracle_warnings(const Deployment& running, const Deployment& wanted);
+
 }  // namespace parley::revision

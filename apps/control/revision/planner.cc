@@ -59,6 +59,7 @@ class Planner {
              .safeguards = current_.safeguards.value_or(Safeguards{}),
              .applied = current_.applied,
              .recovery = current_.recovery};
+    warnings_ = small_oracle_warnings(running_.deployment, wanted_.deployment);
     plan_nodes();
     pins_builds_ = can_record_safeguards(next_, survey_);
     discard_kept_copies();

@@ -203,14 +203,17 @@ void add_service_faults(const ClusterStatus& status, Conditions& out) {
   }
 }
 
-/// Several nodes may report the same stall, so the first one speaks for the others.
-void add_stalled_protocols(const ClusterStatus& status, Conditions& out) {
-  std::set<std::string> programs;
+/// Several nodes may report the same fault of an instance, so the first one speaks for the others.
+void add_hierarchy_faults(const ClusterStatus& status, Conditions& out) {
+  std::set<std::string> instances;
   for (const NodeStatus& node : status.nodes) {
     if (!node.answers() || !node.report) continue;
     for (const ConditionView& each : node.report->conditions) {
+      if (each.name == rule_of(ConditionKind::MemberMissing).name &&
+          instances.insert(each.instance).second)
+        out.push_back({ConditionKind::MemberMissing, each.instance, each.detail});
       if (each.name != rule_of(ConditionKind::ProtocolStalled).name ||
-          !programs.insert(each.instance).second)
+          !instances.insert(each.instance).second)
         continue;
       out.push_back(
           {ConditionKind::ProtocolStalled, each.instance,
@@ -275,7 +278,7 @@ Conditions cluster_conditions(const ClusterStatus& status) {
   add_other_histories(status, conditions);
   add_replica_faults(status, conditions);
   add_service_faults(status, conditions);
-  add_stalled_protocols(status, conditions);
+  add_hierarchy_faults(status, conditions);
   add_redundancy_faults(status, conditions);
   if (conditions.empty()) add_tolerance_faults(status, conditions);
   add_warnings(status, conditions);

@@ -8,6 +8,7 @@
 #include "apps/control/node_control.h"
 #include "apps/control/recover/cluster_recovery.h"
 #include "apps/control/repair/store_checks.h"
+#include "apps/control/revision/domains.h"
 #include "apps/control/revision/revision_control.h"
 #include "apps/control/status/cluster_conditions.h"
 #include "apps/control/status/configuration.h"
@@ -15,6 +16,7 @@
 #include "apps/service/cache_inquiry.h"
 #include "apps/service/comparison/state_comparison.h"
 #include "apps/service/key_count.h"
+#include "apps/text/quantity.h"
 #include "core/kernel/dapp_factory.h"
 #include "oracle/hierarchy/agent_machine.h"
 #include "oracle/hierarchy/hierarchy_health.h"
@@ -28,6 +30,22 @@ namespace {
 HierarchyPart entities_of(const Machine* machine) {
   const auto* component = dynamic_cast<const AgentMachine*>(machine);
   return component == nullptr ? HierarchyPart{} : component->part();
+}
+
+/// The faults of a hierarchy, or of one of its Oracles, that leave the node ready.
+std::vector<Condition> hierarchy_conditions(const Node& kernel, const InstanceRoute& route) {
+  std::vector<Condition> found;
+  const Machine* const machine = kernel.machine(route.id);
+  const std::string stall = machine == nullptr ? "" : protocol_stall_reason(*machine);
+  if (!stall.empty()) found.push_back({ConditionKind::ProtocolStalled, route.name, stall});
+  const std::size_t lost = revision::lost_oracle_members(route.id, kernel.tables().deployment);
+  if (lost > 0) {
+    found.push_back({ConditionKind::MemberMissing, route.name,
+                     "Object " + route.name + " lacks " + quantity(lost, "member") +
+                         ", because nodes of its domain were removed; see "
+                         "docs/operating/hierarchy-faults.md."});
+  }
+  return found;
 }
 
 dashboard::Comparison comparison_view(const ObjectService& objects, InstanceId object) {
@@ -139,11 +157,8 @@ dashboard::NodeReport StatusReporter::report() const {
   for (const InstanceRoute& route : environment_.tables().instances) {
     if (!route.hosts.contains(environment_.self())) continue;
     made.instances.push_back(view_of_instance(route));
-    const Machine* const machine = environment_.kernel().machine(route.id);
-    const std::string stall = machine == nullptr ? "" : protocol_stall_reason(*machine);
-    if (stall.empty()) continue;
-    made.conditions.push_back(dashboard::view_of_condition(
-        {ConditionKind::ProtocolStalled, route.name, stall}, name(environment_.self())));
+    for (const Condition& condition : hierarchy_conditions(environment_.kernel(), route))
+      made.conditions.push_back(dashboard::view_of_condition(condition, name(environment_.self())));
   }
   environment_.add_port_facts(made);
   return made;

@@ -3,7 +3,19 @@
 
 #include <algorithm>
 
+#include "oracle/hierarchy/map.h"
+
 namespace parley {
+namespace {
+
+/// A domain's components compute its parent from the fanout. They cannot know that the root has
+/// grown beyond the fanout, in which case it is the parent of all domains.
+EntityId parent_among(const std::map<EntityId, SharedEntity>& entities, const Entity& entity) {
+  const auto first = entities.find(oracle::entity_id(oracle::level_of(entity.parent), 0));
+  return first != entities.end() && first->second->is_root() ? first->first : entity.parent;
+}
+
+}  // namespace
 
 const std::map<EntityId, SharedEntity>& HierarchyStanding::entities() const {
   if (!entities_.empty()) return entities_;
@@ -67,7 +79,7 @@ bool HierarchyStanding::counts_to_root(std::uint32_t component, bool for_leaders
     if (found->second->is_root()) return true;
     if (!is_known_above(*found->second, level)) return false;
     member = found->second->id;
-    above = found->second->parent;
+    above = parent_among(entities(), *found->second);
   }
 }
 
@@ -80,7 +92,7 @@ std::uint64_t HierarchyStanding::renewals(std::uint32_t component) const {
        found = entities().find(above)) {
     sum += found->second->renewed.value;
     if (found->second->is_root()) break;
-    above = found->second->parent;
+    above = parent_among(entities(), *found->second);
   }
   return sum;
 }

@@ -1,5 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/health/failure_margin.h"
+#include "apps/control/revision/domains.h"
 #include "apps/control/status/status_reporter.h"
 #include "apps/control/status/summary.h"
 #include "apps/lab/run/workloads.h"
@@ -45,12 +46,25 @@ class HealthChecks final : public Workload {
       ++run_.notes["condition_" + each.name];
       conditions_ += ' ' + each.name + " (" + each.detail + ')';
     }
-    is_healthy_ = status.health >= dashboard::ClusterHealth::Partial;
+    is_healthy_ = status.health >= dashboard::ClusterHealth::Partial || has_only_shrunk(status);
     if (status.health != dashboard::ClusterHealth::Healthy) return;
     if (const std::string fault = fault_of_cluster(*observer, status); !fault.empty())
       run_.violate(Violation{"healthy_is_true", "expected " + run_.name(*observer) +
                                                     " not to call the cluster healthy, because " +
                                                     fault});
+  }
+
+  /// Whether the only faults are those of domains from which the applied files have removed nodes.
+  bool has_only_shrunk(const dashboard::ClusterStatus& status) const {
+    bool has_shrunk = false;
+    for (const dashboard::ConditionView& each : status.conditions) {
+      if (each.effect == effect_name(ConditionEffect::Warning)) continue;
+      const InstanceRoute* const route = run_.current->instance(each.instance);
+      has_shrunk = each.name == rule_of(ConditionKind::MemberMissing).name && route != nullptr &&
+                   revision::lost_oracle_members(route->id, run_.current->deployment) > 0;
+      if (!has_shrunk) return false;
+    }
+    return has_shrunk;
   }
 
   bool answers(PrincipalId node) const {
@@ -82,6 +96,8 @@ class HealthChecks final : public Workload {
           run_.world.kernel(observer)->membership(object.instance)->members;
       if (!run_.status(observer, object.instance).leads) continue;
       ++verdicts_;
+      if (revision::lost_oracle_members(object.instance, tables.deployment) > 0)
+        return "the domain of " + object.name + " has lost nodes";
       for (const PrincipalId member : (members - run_.faulty).members()) {
         if (!run_.votes(member, object.instance) || run_.storage.is_stray(member))
           return run_.name(member) + " does not vote in " + object.name;

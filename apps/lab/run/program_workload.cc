@@ -1,6 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/lab/run/program_workload.h"
 
+#include "apps/lab/hierarchy/standing.h"
+#include "oracle/hierarchy/agent_machine.h"
+#include "oracle/hierarchy/hierarchy_route.h"
+
 namespace parley {
 
 ProgramChecks::Disabled ProgramWorkload::disabled_checks() const {
@@ -42,6 +46,36 @@ void ProgramWorkload::give(const ProgramInput& input) {
   if (const ProgramTrials& checked = trials_.programs(); checked.judges(input.instance))
     return checked.give(input.node, input.instance, input.port, to_bytes(input.arguments), {});
   run_.world.submit(input.node, input.instance, request, input.port, input.arguments);
+}
+
+/// A hierarchy that stalls cannot progress once a change has removed its last full member. The run
+/// requires a report of that instead.
+bool ProgramWorkload::is_stalled_as_reported(const InstanceRoute& program) const {
+  const auto component_at = [&](std::uint32_t node) {
+    return dynamic_cast<const AgentMachine*>(run_.world.machine(PrincipalId{node}, program.id));
+  };
+  const HierarchyStanding standing{[&](std::uint32_t node) -> const Stack* {
+                                     const AgentMachine* const component = component_at(node);
+                                     return component == nullptr ? nullptr : &component->stack();
+                                   },
+                                   run_.world.nodes_count()};
+  const std::vector<PrincipalId> hosts = program.hosts.members();
+  const auto reports = [&](PrincipalId host) {
+    const AgentMachine* const component = component_at(host.value);
+    return component != nullptr && component->health() == ComponentHealth::AwaitsRemoved;
+  };
+  const auto is_candidate = [&](PrincipalId host) {
+    return standing.is_up(host.value) && !standing.is_full(host.value);
+  };
+  return std::ranges::any_of(hosts, reports) && std::ranges::all_of(hosts, is_candidate);
+}
+
+bool ProgramWorkload::are_stalled_as_reported() const {
+  const std::vector<InstanceRoute>& all = run_.current->instances;
+  return std::ranges::any_of(all, follows_maps) &&
+         std::ranges::all_of(all, [&](const InstanceRoute& route) {
+           return !follows_maps(route) || is_stalled_as_reported(route);
+         });
 }
 
 void ProgramWorkload::report_failure() {
@@ -117,6 +151,7 @@ void ProgramWorkload::on_alarm(std::uint64_t token) {
 
 void ProgramWorkload::finish(RunReport& report) {
   report_failure();
+  if (are_stalled_as_reported()) ++run_.notes["apply_removed_last_full_member"];
   report.inputs_offered += offered_ + trials_.inputs_given() + upcalls_.inputs_given();
   trials_.add_tallies(run_.disabled, report.checks);
   checks_.add_tallies(report.checks);

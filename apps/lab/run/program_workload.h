@@ -38,7 +38,8 @@ class ProgramWorkload final : public Workload {
   void on_released(PrincipalId node, const NodeOutput& output) override;
   void on_alarm(std::uint64_t token) override;
   bool is_done() const override {
-    return trials_.all_done() && hierarchies_.unfinished(*run_.current).empty();
+    return (trials_.all_done() && hierarchies_.unfinished(*run_.current).empty()) ||
+           are_stalled_as_reported();
   }
   std::string unfinished() const override {
     return is_done() ? "" : ' ' + trials_.unfinished() + hierarchies_.unfinished(*run_.current);
@@ -53,6 +54,8 @@ class ProgramWorkload final : public Workload {
   bool is_watched(PrincipalId node) const {
     return watches_steps_ && is_founder(node) && !run_.faulty.contains(node);
   }
+  bool are_stalled_as_reported() const;
+  bool is_stalled_as_reported(const InstanceRoute& program) const;
   void report_failure();
   void keep_talking();
   void give(const ProgramInput& input);

@@ -74,6 +74,41 @@ TEST(ApplySimulationTest, NodesOfFullDomainsAreReplacedAndTheHierarchyKeepsItsSt
   EXPECT_GT(evaluations(run_seeds(names, changes::change_plan(), 3), "one_value"), 0U);
 }
 
+TEST(ApplySimulationTest, DomainsCloseWithTheirLastNodesAndTheHierarchyKeepsItsState) {
+  const Names names{"domains", "domains_opened", "domains_closed"};
+  const CampaignReport report = run_seeds(names, changes::change_plan(), 2);
+  EXPECT_GT(evaluations(report, "one_value"), 0U);
+}
+
+TEST(ApplySimulationTest, TheRemovalOfTheLastFullMemberIsReported) {
+  const CampaignReport report = run_seeds({"domains", "domains_deserted"}, aimed({}), 1);
+  EXPECT_EQ(report.never_reached({"apply_removed_last_full_member"}), Names{});
+}
+
+TEST(ApplySimulationTest, ADomainWhoseOracleHasLostAMemberIsPlannedWithAWarningAndIsNotHealthy) {
+  const Names names{"domains", "domains_opened"};
+  const SimulatedDeployment lab = changing(names);
+  const changes::ChangeFiles& files = *lab.simulator->options().changes;
+  const auto original = files.read({.content = files.first});
+  ASSERT_TRUE(original.ok());
+  const auto current = revision::first_revision(original->deployment, files.first);
+  revision::Survey survey{current.present(), current.present()};
+  for (const PrincipalId node : current.present().members()) survey.local[node];
+  const auto plan = plan_change(current, {files.applied.front()}, survey, files.read);
+  ASSERT_TRUE(plan.ok());
+  const std::string text = testing::PrintToString(plan->warnings);
+  EXPECT_EQ(text.find("oracle_1"), std::string::npos) << text;
+  for (const char* const warning :
+       {"oracle_2 will have only 2 nodes, so its Oracle tolerates no failure, and the cluster",
+        "oracle_3 will have only 1 node, so its Oracle tolerates no failure;"})
+    EXPECT_NE(text.find(warning), std::string::npos) << text;
+
+  // With an operator, the run checks that a "healthy" cluster has no such domain.
+  Plan operated = aimed({});
+  operated.has_operator = true;
+  EXPECT_EQ(run_seeds(names, operated, 1).never_reached({"condition_member_missing"}), Names{});
+}
+
 TEST(ApplySimulationTest, APlanRefusesNodesForWhichAHierarchyHasNoRoom) {
   const SimulatedDeployment lab = changing({"hierarchy", "hierarchy_grown"});
   const changes::ChangeFiles& files = *lab.simulator->options().changes;

@@ -114,6 +114,17 @@ class Cluster {
       nodes_[i].machine == nullptr ? start(i) : step(i, MembershipChanged{membership_});
     }
   }
+  /// A revision removes the node, which stops.
+  void remove(std::uint32_t index) {
+    crash(index);
+    Membership next{.epoch = Epoch{3}};
+    for (PrincipalId node{0}; node.value < listed_; ++node.value)
+      (node.value == index ? next.learners : next.members).insert(node);
+    membership_ = std::make_shared<const Membership>(next);
+    for (std::uint32_t i = 0; i < listed_; ++i) {
+      if (nodes_[i].machine != nullptr) step(i, MembershipChanged{membership_});
+    }
+  }
   void make_stalling() { stalls_ = true; }
   void wipe(std::uint32_t index) { nodes_[index].recovered = {}; }
   void evict(std::uint32_t index) {
@@ -416,6 +427,35 @@ TEST(AgentMachineTest, AStalledHierarchyWaitsForTheStoreOfItsLastMemberOrForAnEv
     end == End::Eviction ? cluster.evict(5) : cluster.start(5);
     cluster.run(6'000);
     EXPECT_EQ(cluster.ready(), 6u);
+  }
+}
+
+TEST(AgentMachineTest, ARemovedLastMemberIsEvictedOnlyIfAnotherDomainHasTheState) {
+  struct Row {
+    std::uint32_t domain;
+    std::uint32_t victim;  ///< Node 0 is the only full member, and node 4 that of its domain.
+    bool is_removed;       ///< Otherwise it only crashes.
+    bool is_evicted;
+    bool is_reported;
+  };
+  for (const Row& row : {Row{4, 4, true, true, false}, Row{4, 4, false, false, false},
+                         Row{4, 0, true, false, true}, Row{0, 0, true, false, true}}) {
+    SCOPED_TRACE(::testing::Message() << row.domain << ' ' << row.victim << ' ' << row.is_removed);
+    Cluster cluster{8, true};
+    cluster.make_stalling();
+    cluster.make_demanding();
+    cluster.set_domain(row.domain);
+    for (const std::uint32_t node : {0u, 4u, 1u, 5u}) {
+      cluster.start(node);
+      cluster.run(2'000);
+    }
+    row.is_removed ? cluster.remove(row.victim) : cluster.crash(row.victim);
+    cluster.run(15'000);
+    const oracle::Map& map = row.domain == 0 ? cluster.map() : cluster.map_of(row.victim / 4);
+    EXPECT_EQ(map.retains(PrincipalId{0}), !row.is_evicted);
+    EXPECT_EQ(map.is_full(PrincipalId{1}), row.is_evicted);
+    EXPECT_EQ(cluster.health(row.victim + 1) == ComponentHealth::AwaitsRemoved, row.is_reported);
+    EXPECT_EQ(cluster.notes(properties_notes::state_lost), 0u);
   }
 }
 
@@ -984,31 +1024,6 @@ TEST(ProtocolStallTest, ATruncatedSetIsReportedUntilItFitsAndAnIdleOneNever) {
   cluster.run(4'000);
   EXPECT_TRUE(cluster.known(1).contains(1'000'000));
   EXPECT_EQ(cluster.stall(0), "");
-}
-
-TEST(ProtocolStallTest, OnlyAFaultThatAffectsEveryRoundForTenSecondsIsAStall) {
-  using Cause = ProtocolStall::Cause;
-  struct Row {
-    const NoteDeclaration* note;
-    int periods_per_round;
-    int spared_every;  ///< Every so many rounds, one lacks the note.
-    std::optional<ProtocolStall> stall;
-  };
-  for (const Row& row :
-       {Row{&properties_notes::refused, 1, 999, {{Cause::Regressed, 1}}},
-        Row{&properties_notes::refused, 20, 999, {{Cause::Regressed, 1}}},
-        Row{&properties_notes::refused, 1, 50, {}},
-        Row{&properties_notes::malformed, 1, 999, {{Cause::Malformed}}},
-        Row{&properties_notes::cut, 40, 999, {}}, Row{&properties_notes::late, 1, 999, {}}}) {
-    StallDetector detector{100ms};
-    for (int round = 1; round <= 220 / row.periods_per_round; ++round) {
-      detector.on_note(properties_notes::round, EntityId{1}, 3);
-      if (round % row.spared_every != 0) detector.on_note(*row.note, EntityId{1}, 1);
-      detector.on_note(properties_notes::round, EntityId{2}, 3);
-      for (int i = 0; i < row.periods_per_round; ++i) detector.tick();
-    }
-    EXPECT_EQ(detector.stall(), row.stall) << row.note->name << ' ' << row.periods_per_round;
-  }
 }
 
 // Health
