@@ -45,10 +45,12 @@ std::string protocol_stall_reason(const Machine& machine) {
   switch (stall->cause) {
     case ProtocolStall::Cause::Truncated:
       return "its higher numbers do not spread, because a set has over " +
-             std::to_string(set_ranges_max) + " ranges or the values exceed " +
+             std::to_string(set_ranges_max) +
+             " ranges, all sets together have too many, or the values exceed " +
              std::to_string(round_values_bytes_max >> 10) + " KiB";
     case ProtocolStall::Cause::Malformed:
-      return "its rounds are discarded, because a member sends values that cannot be decoded";
+      return "its rounds are discarded, because a member sends values that are too large or "
+             "cannot be decoded";
     case ProtocolStall::Cause::Regressed:
       return std::string{"its rounds are discarded, because a [mono] aggregate of protocol "} +
              component->protocols()[stall->protocol]->name() + " would regress";

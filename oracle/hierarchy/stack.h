@@ -15,8 +15,8 @@
 
 namespace parley {
 
-/// A longer set is truncated whatever room there is. The encoding of a record holds four times as
-/// many ranges (plugins/kit/agent/set_record.h), and drops the rest without telling the stack.
+/// A longer set is truncated whatever room there is. Whenever sets are truncated, those of one
+/// record together keep at most four times as many ranges (plugins/kit/agent/set_record.h).
 inline constexpr std::size_t set_ranges_max = 16'384;
 
 /// What all components of a hierarchy have in common; outlives their stacks.

@@ -51,8 +51,10 @@ bool Stack::write_what_fits(const Actor& actor, Bytes& out, Write&& write) const
   const auto cut_sets = [&](std::size_t ranges) {
     for (const auto& agent : actor.agents) agent->cut_sets(static_cast<std::uint32_t>(ranges));
   };
-  // A range and the gap behind it take at least two bits.
-  if (fits() && out.size() - before < set_ranges_max / 4) return true;
+  // A range and the gap behind it take at least two bits, and a set that repeats another one takes
+  // three bytes. So many bytes therefore reach neither the limit of a set nor that of a record.
+  constexpr std::size_t bytes_within_limits = 400;
+  if (fits() && out.size() - before <= bytes_within_limits) return true;
   const Bytes whole = to_bytes(ByteView{out}.subspan(before));
   std::size_t ranges = whole.size() <= room
                            ? set_ranges_max

@@ -121,22 +121,24 @@ class RecordWriter : public Writer {
   explicit RecordWriter(const Writer& out) : Writer(out) {}
   RecordWriter(const RecordWriter&) = delete;
   RecordWriter& operator=(const RecordWriter&) = delete;
-  void set(const IntegerSet& set) {
-    if (!sets_) sets_.emplace(*this);
+  /// The record's limit of ranges applies only if `is_cut`, which is the same for all of its sets.
+  /// The engine sees a truncation by comparing the two forms, so none may happen unasked.
+  void set(const IntegerSet& set, bool is_cut = false) {
+    if (!sets_) sets_.emplace(*this, 0, SIZE_MAX, is_cut ? set_record_runs_max : SIZE_MAX);
     sets_->write(set);
   }
 
  private:
   std::optional<SetWriter> sets_{};  ///< Many records have none.
 };
-inline void write_set(RecordWriter& out, const IntegerSet& set) {
-  out.set(set);
+inline void write_set(RecordWriter& out, const IntegerSet& set, bool is_cut = false) {
+  out.set(set, is_cut);
 }
 
 /// Reads them again. Effect: in the end `from` is behind them.
 class RecordReader : public Reader {
  public:
-  /// Tables with more than `rows_max` entries are malformed.
+  /// Tables with more than `rows_max` entries are malformed. SIZE_MAX lifts all limits.
   explicit RecordReader(Reader& from, std::size_t rows_max = table_entries_max)
       : Reader(from), from_(from), rows_max_(rows_max) {}
   ~RecordReader() { from_ = *this; }
@@ -144,7 +146,7 @@ class RecordReader : public Reader {
   RecordReader& operator=(const RecordReader&) = delete;
   std::size_t rows_max() const { return rows_max_; }
   void set(IntegerSet& set) {
-    if (!sets_) sets_.emplace(*this);
+    if (!sets_) sets_.emplace(*this, 0, rows_max_ == SIZE_MAX ? SIZE_MAX : folded_record_runs_max);
     sets_->read(set);
   }
 

@@ -177,11 +177,11 @@ void update_value(UpdateOp op, T& held, const T& operand) {
 }
 
 // As bytes. Of a pair, one after the other. Sets are cut to `ranges_max` ranges; those of one
-// record have a form of their own (agent_records.h).
+// record have a form of their own (agent_records.h). From UINT32_MAX on, no set is cut.
 
 inline constexpr std::size_t agent_text_size_max = 4'096;
 
-inline void write_set(Writer& out, const IntegerSet& set) {
+inline void write_set(Writer& out, const IntegerSet& set, bool /*is_cut*/ = false) {
   set.write(out);
 }
 inline void read_set(Reader& in, IntegerSet& set) {
@@ -199,10 +199,10 @@ void write_agent_value(Out& out, const T& value, std::size_t ranges_max) {
   } else if constexpr (std::is_same_v<T, std::string>) {
     out.text(value);
   } else if constexpr (std::is_same_v<T, IntegerSet>) {
-    if (value.ranges().size() <= ranges_max) return write_set(out, value);
+    if (value.ranges().size() <= ranges_max) return write_set(out, value, ranges_max < UINT32_MAX);
     IntegerSet shorter = value;
     shorter.cut(ranges_max);
-    write_set(out, shorter);
+    write_set(out, shorter, true);
   } else {
     write_agent_value(out, value.first, ranges_max);
     write_agent_value(out, value.second, ranges_max);

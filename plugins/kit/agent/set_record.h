@@ -21,16 +21,20 @@
 
 namespace parley {
 
-/// Of all sets of a record together, so that a short record makes no large ones.
+/// The most ranges in all sets of a record that a member contributes or a leader announces.
 inline constexpr std::size_t set_record_runs_max = 65'536;
+/// A reader takes more, because a fold combines the records of several members. It fails beyond
+/// this limit, so that a short record cannot fill the memory.
+inline constexpr std::size_t folded_record_runs_max = 16 * set_record_runs_max;
 
 class SetWriter {
  public:
   /// Precondition: what is up to `base` is the same for both ends; it is not written. All sets
   /// together take no more than `bytes_max`, and 64 for each: what is left out is unknown to who
-  /// reads them, the greatest numbers first.
-  explicit SetWriter(Writer& out, std::uint64_t base = 0, std::size_t bytes_max = SIZE_MAX)
-      : out_(out), base_(base), room_(bytes_max) {}
+  /// reads them, the greatest numbers first. Together they also keep at most `runs_max` ranges.
+  explicit SetWriter(Writer& out, std::uint64_t base = 0, std::size_t bytes_max = SIZE_MAX,
+                     std::size_t runs_max = set_record_runs_max)
+      : out_(out), base_(base), room_(bytes_max), runs_left_(runs_max) {}
 
   void write(const IntegerSet& set) {
     if (set.ranges().size() > runs_left_) {
@@ -182,14 +186,15 @@ class SetWriter {
   Writer& out_;
   std::uint64_t base_;
   std::size_t room_;
-  std::size_t runs_left_ = set_record_runs_max;
+  std::size_t runs_left_;
   detail::SetReferences references_{};
   Bytes bits_{};
 };
 
 class SetReader {
  public:
-  explicit SetReader(Reader& in, std::uint64_t base = 0) : in_(in), base_(base) {}
+  explicit SetReader(Reader& in, std::uint64_t base = 0, std::size_t runs_max = set_record_runs_max)
+      : in_(in), base_(base), runs_left_(runs_max) {}
 
   /// The next set: its numbers above `base`. Total: empty, and the reader has failed, where it is
   /// malformed.
@@ -272,7 +277,7 @@ class SetReader {
 
   Reader& in_;
   std::uint64_t base_;
-  std::size_t runs_left_ = set_record_runs_max;
+  std::size_t runs_left_;
   detail::SetReferences references_{};
   SmallVector<IntegerSet::Range, 4> different_{};
 };
