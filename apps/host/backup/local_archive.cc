@@ -7,14 +7,30 @@
 #include "apps/control/start/node_start.h"
 #include "apps/host/os/tar_archive.h"
 #include "apps/host/revision/document.h"
+#include "apps/host/revision/settings.h"
 #include "apps/host/storage/local_files.h"
 #include "core/loader/private_copy.h"
 
 namespace parley {
 namespace {
 
-/// Paths or contents, by their names in the archive.
+/// Paths or contents, by their names in the archive. The name of a folder ends in '/'.
 using ArchivedFiles = std::map<std::string, std::string>;
+
+/// A deployment file is refused unless its plugin folders exist, even if they are empty.
+void add_plugin_folders(ArchivedFiles& files, const std::filesystem::path& folder,
+                        const std::string& text) {
+  const revision::SettingValues settings = revision::settings_of(revision::tree_of_file(text));
+  const TomlValue listed =
+      revision::value_of_setting(revision::setting_in(settings, "plugins.directories"))
+          .value_or(TomlValue{});
+  for (const TomlValue& each : listed.items) {
+    const std::string name = (folder / each.text / "").lexically_normal();
+    const bool is_inside = each.text.find_first_of("~$") == std::string::npos &&
+                           name.ends_with('/') && !name.starts_with('/') && !name.starts_with("..");
+    if (is_inside) files[name];
+  }
+}
 
 /// The file goes deep enough into `folder` for all relative paths of its sources to stay inside.
 bool add_document(ArchivedFiles& files, std::filesystem::path folder, const std::string& content) {
@@ -27,6 +43,7 @@ bool add_document(ArchivedFiles& files, std::filesystem::path folder, const std:
   }
   for (; depth > 0; --depth) folder /= "deployment";
   files[folder / "parley.toml"] = document->text;
+  add_plugin_folders(files, folder, document->text);
   // A source with an absolute path is also recorded under its relative one.
   for (const auto& [name, source] : document->sources) {
     if (!name.starts_with('/')) files[(folder / name).lexically_normal()] = source;
@@ -71,8 +88,13 @@ class LocalArchive final : public DeploymentArchive {
     }
     std::string archive;
     for (auto& [name, content] : *files) {
-      if (!append_tar_entry(archive, name, {.mode = 0644, .content = std::move(content)}))
+      if (name.ends_with('/')) {
+        // A folder whose name is too long must not cost the whole archive.
+        append_tar_entry(archive, name.substr(0, name.size() - 1),
+                         {.is_directory = true, .mode = 0755});
+      } else if (!append_tar_entry(archive, name, {.mode = 0644, .content = std::move(content)})) {
         return std::nullopt;
+      }
     }
     version = current;
     return finish_tar(std::move(archive));

@@ -6,11 +6,13 @@
 
 #include "apps/control/backup/backup_replay.h"
 #include "apps/host/backup/backup_time.h"
-#include "apps/parley/objects/backup_selection.h"
+#include "apps/kv/replica_queries.h"
+#include "apps/parley/migration/key_content.h"
 #include "apps/parley/objects/import_command.h"
 #include "apps/parley/objects/rdb_tail.h"
 #include "apps/parley/objects/state_file.h"
 #include "apps/parley/progress_line.h"
+#include "apps/parley/server/backup_selection.h"
 #include "apps/service/resp_settings.h"
 
 namespace parley {
@@ -66,6 +68,8 @@ Result<RestoredState> replay_backup(const BackupRequest& request, Served& served
   if (const Status read = selection->check_reads(); !read) return read.error();
   const Result<std::size_t> chosen = cluster_to_restore(clusters, selection->question(), time_ms);
   if (!chosen) return in_folder(chosen.error());
+  if (clusters[*chosen].series.empty())
+    return in_folder({ErrorCode::BadSource, no_backup_files_message});
   cluster = clusters[*chosen].label();
   is_guessed = *chosen != *cluster_to_report(clusters, selection->question());
   std::vector<BackupSeries> all = selection->series_of(clusters[*chosen]);
@@ -87,6 +91,26 @@ Result<RestoredState> replay_backup(const BackupRequest& request, Served& served
   }
   const Status complete = check_shortfall(*restored, request.accepts_loss);
   return complete ? std::move(restored) : in_folder(complete.error());
+}
+
+/// No import makes a database a cache, because that would put its keys at risk. Without the
+/// setting, however, the restored cache would fill the quota for good.
+void print_note_on_caches(const Served& served, const SessionObject& state) {
+  if (!served.rdb_converter()) return;
+  const CommandReply reply = resp::rehearse(*state.inner().clone(), 0, {"PARLEY.SETTINGS"});
+  const auto* const pairs = std::get_if<CommandReply::Map>(&reply.value);
+  if (pairs == nullptr) return;
+  std::map<std::string, std::string> settings;
+  for (const auto& [name, value] : *pairs)
+    settings[migration::reply_string(name)] = migration::reply_string(value);
+  const std::string& databases = settings["maxmemory-databases"];
+  const std::string& policy = settings["maxmemory-policy"];
+  if (databases.empty() || policy == "noeviction") return;
+  fmt::print(stderr,
+             "note: a restore does not change which databases are caches. Unless the store has "
+             "that setting already, it never evicts the restored cache until you run: CONFIG SET "
+             "maxmemory-databases {} maxmemory-policy {}\n",
+             databases, policy);
 }
 
 int write_restored(const Served& served, const SessionObject& state, const std::string& file,
@@ -132,6 +156,7 @@ int restore_backup(const BackupRequest& request) {
                restored->archive.string());
   const auto* const state = dynamic_cast<const SessionObject*>(restored->state.get());
   if (state == nullptr) return fail(exit_code::configuration, "the object's backend has no log");
+  print_note_on_caches(served, *state);
   const std::string description = fmt::format(
       "state {} {}, from the backup of node {} in {}", point ? "before the action of" : "of",
       backup_time_text(restored->time_ms), restored->node, cluster);

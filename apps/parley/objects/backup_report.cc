@@ -6,9 +6,9 @@
 #include "apps/control/backup/backup_replay.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/opened_deployment.h"
-#include "apps/parley/objects/backup_selection.h"
 #include "apps/parley/objects/restore_point_report.h"
 #include "apps/parley/progress_line.h"
+#include "apps/parley/server/backup_selection.h"
 #include "apps/text/json_writer.h"
 #include "apps/text/quantity.h"
 
@@ -97,8 +97,7 @@ void print_backup(const BackupReport& report) {
   std::map<BackupSpan, const char*> spans;
   for (const BackupSpan& span : covered_times(all)) spans[span] = "covers";
   if (spans.empty()) fmt::print("  covers no time\n");
-  if (all.empty() && report.others.empty())
-    fmt::print("  no backup files were found; check the directory, or the bucket and prefix\n");
+  if (all.empty() && report.others.empty()) fmt::print("  {}\n", no_backup_files_message);
   for (const BackupSpan& span : uncovered_times(all)) spans[span] = "gap from";
   for (const auto& [span, word] : spans) {
     fmt::print("  {} {} to {}\n", word, backup_time_text(span.from_ms),
@@ -153,13 +152,47 @@ bool is_reported(const BackupRequest& request, const Deployment& deployment,
          std::ranges::count(deployment.backup->objects, object) > 0;
 }
 
+/// A reader who has only the backup gets a deployment with an object of type kv for each of its
+/// folders. The files of another type are then checked, and reported as not replayed.
+Result<std::string> stand_in_deployment(const BackupRequest& request) {
+  std::vector<std::string> objects{request.object.object};
+  if (request.object.object.empty()) {
+    const Deployment none;
+    const Result<BackupSelection> selection = BackupSelection::open(request, none);
+    if (!selection) return selection.error();
+    for (const FilePath& folder : selection->root().readable_entries())
+      objects.push_back(folder.filename());
+    if (const Status read = selection->check_reads(); !read) return read.error();
+  }
+  std::erase_if(objects, [](const std::string& name) { return !valid_name(name); });
+  if (objects.empty()) objects.emplace_back("kv");
+  std::string text =
+      "schema = 1\n[deployment]\nname = 'stand-in'\ndata_dir = '/nonexistent'\n"
+      "[principals]\nreader = { address = '127.0.0.1:1' }\n";
+  for (const std::string& name : objects) {
+    text += "[[object]]\nname = '" + name +
+            "'\ntype = 'kv'\nmembers = 'reader'\nbackend = 'multi_paxos'\nstore = 'journal'\n";
+  }
+  return text;
+}
+
+std::variant<OpenedDeployment, int> open_for_report(const BackupRequest& request, bool verifies) {
+  OpenOptions options{.directories = request.object.directories,
+                      .json = request.object.json,
+                      .observes = !verifies};
+  if (!request.object.deployment.empty() || request.directory.empty())
+    return open_applied(request.object.deployment, options);
+  const Result<std::string> text = stand_in_deployment(request);
+  if (!text) return fail(text.error(), options.json);
+  options.text = &*text;
+  return open_deployment("/nonexistent/parley.toml", options);
+}
+
 }  // namespace
 
 int report_backups(const BackupRequest& request, bool verifies) {
   const bool json = request.object.json;
-  const auto opening = open_applied(
-      request.object.deployment,
-      {.directories = request.object.directories, .json = json, .observes = !verifies});
+  const auto opening = open_for_report(request, verifies);
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   const auto& opened = std::get<OpenedDeployment>(opening);
   const Result<BackupSelection> selection = BackupSelection::open(request, opened.deployment);

@@ -137,7 +137,8 @@ void print_note_on_users(const Served& served, bool replace) {
   } else if (replace) {
     fmt::print(stderr,
                "note: users were imported only if the store had none, and CONFIG SET settings only "
-               "if it had the defaults; check them with `ACL LIST` and `CONFIG GET`\n");
+               "if it had the defaults, but never those of caches; check them with `ACL LIST` and "
+               "`CONFIG GET`\n");
   }
 }
 

@@ -46,6 +46,13 @@ bool omits_deployment(const CLI::App& parsed, const CLI::Option& file) {
                           !names_a_deployment(file.results().front()));
 }
 
+/// `backup list` and `verify` can do with the files of --from. `restore` needs an object.
+bool needs_no_deployment(const CLI::App& parsed) {
+  const CLI::Option* const from = parsed.get_option_no_throw("--from");
+  const CLI::Option* const object = parsed.get_option_no_throw("object");
+  return from != nullptr && !from->empty() && object != nullptr && !object->get_required();
+}
+
 /// A trial parse fills in the options even if it fails, which the real one then reports.
 bool parses(CLI::App& app, const std::vector<std::string>& arguments) {
   try {
@@ -83,6 +90,8 @@ bool insert_default_deployment(CLI::App& probe, std::vector<std::string>& argume
   } else if (may_exist(installed_deployment)) {
     fmt::print(stderr, "Using {}\n", installed_deployment);
     arguments.insert(place, installed_deployment);
+  } else if (needs_no_deployment(*command)) {
+    arguments.insert(place, "");
   } else if (is_valid ? file->empty() : !file->empty()) {
     fail(exit_code::usage,
          fmt::format("expected a deployment file, found neither ./{} nor {}; name one, or create "

@@ -4,9 +4,12 @@
 
 #include <cstdio>
 #include <iostream>
+#include <set>
 #include <thread>
 
 #include "apps/host/startup/failure.h"
+#include "apps/host/startup/opened_deployment.h"
+#include "apps/parley/server/backup_selection.h"
 #include "apps/parley/server/change_client.h"
 #include "apps/parley/verbs/verb.h"
 #include "core/text/text.h"
@@ -35,6 +38,61 @@ void print_recovery_plan(const recover::RecoveryView& plan) {
   for (const std::string& action : plan.actions) fmt::print("{}\n", action);
   fmt::print("\nWhat may be lost:\n");
   for (const std::string& loss : plan.losses) fmt::print("  {}\n", loss);
+  fmt::print("\n");
+}
+
+/// The latest time that these series cover; 0 if there is none.
+std::uint64_t end_of_backup(std::span<const BackupSeries> all) {
+  const std::vector<BackupSpan> spans = covered_times(all);
+  return spans.empty() ? 0 : spans.back().to_ms;
+}
+
+/// A node's backup covers a time only while the node is current. So the backup of a lost node that
+/// goes further than those of all survivors can have writes that they lack.
+void compare_backup(const std::string& file, const BackupSelection& selection,
+                    const std::string& object, const std::vector<std::string>& survivors) {
+  const std::vector<BackupCluster> clusters = selection.read_clusters(object);
+  const Result<std::size_t> chosen = cluster_to_report(clusters, selection.question());
+  if (const Status read = selection.check_reads(); !read || !chosen) {
+    fmt::print("  Object {}: {}\n  Once it can be read, `parley backup list` shows its times.\n",
+               object, (read ? chosen.error() : read.error()).message);
+    return;
+  }
+  std::vector<BackupSeries> series = clusters[*chosen].series;
+  const std::uint64_t reached_ms = end_of_backup(series);
+  std::erase_if(series, [&](const BackupSeries& each) {
+    return std::ranges::count(survivors, each.node()) == 0;
+  });
+  const std::uint64_t kept_ms = end_of_backup(series);
+  if (reached_ms == kept_ms) {
+    fmt::print("  In {}, no files of a lost node go further than those of the survivors.\n",
+               selection.folder_of(object).string());
+    return;
+  }
+  fmt::print(
+      "  For object {0}, it reaches {1}, and the files of the survivors {2}.\n"
+      "  To continue from the backup, which discards every later write, run this after the\n"
+      "  recovery and before the clients return. `--to latest` would choose the recovered state.\n"
+      "    parley backup restore {3} {0} --to {1} --replace\n",
+      object, backup_time_text(reached_ms),
+      kept_ms == 0 ? "cover no time" : "only " + backup_time_text(kept_ms), shell_word(file));
+}
+
+/// A file with errors must not prevent a recovery, so it only gets no advice.
+void print_backup_advice(const std::string& file, const recover::RecoveryView& plan) {
+  std::string problems;
+  const auto opening = open_applied(file, {.problems = &problems, .observes = true});
+  const auto* const opened = std::get_if<OpenedDeployment>(&opening);
+  if (opened == nullptr || opened->deployment.backup == nullptr) return;
+  const BackupRequest request;
+  const Result<BackupSelection> selection = BackupSelection::open(request, opened->deployment);
+  fmt::print("The continuous backup may have writes that the recovery loses.\n");
+  static_cast<void>(std::fflush(stdout));
+  std::set<std::string> objects;
+  for (const std::vector<std::string>& row : plan.copies) objects.emplace(base_name(row.at(0)));
+  for (const std::string& object : objects) {
+    if (selection) compare_backup(file, *selection, object, plan.survivors);
+  }
   fmt::print("\n");
 }
 
@@ -102,6 +160,7 @@ int recover_cluster(const RecoverOptions& options) {
   const Result<recover::RecoveryView> plan = client->recovery("plan");
   if (!plan) return fail(plan.error());
   print_recovery_plan(*plan);
+  print_backup_advice(options.deployment, *plan);
   if (!options.is_confirmed) {
     fmt::print("Type yes to recover: ");
     static_cast<void>(std::fflush(stdout));

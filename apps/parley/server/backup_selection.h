@@ -13,6 +13,7 @@ class BackupSelection {
   /// Fails if neither argument names a directory. Both outlive the result.
   static Result<BackupSelection> open(const BackupRequest& request, const Deployment& deployment);
 
+  const FilePath& root() const { return root_; }
   FilePath folder_of(const std::string& object) const { return root_ / object; }
   /// There is at least one, as in group_by_cluster.
   std::vector<BackupCluster> read_clusters(const std::string& object) const;
@@ -35,6 +36,9 @@ class BackupSelection {
   FilePath root_;
   std::shared_ptr<FileSystem> bucket_;  ///< Null for a directory. The paths of series refer to it.
 };
+
+inline constexpr const char* no_backup_files_message =
+    "no backup files were found; check the directory, or the bucket and prefix";
 
 std::vector<std::string> problems_of_series(std::span<const BackupSeries> all);
 

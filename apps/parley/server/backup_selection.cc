@@ -1,5 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/parley/objects/backup_selection.h"
+#include "apps/parley/server/backup_selection.h"
 
 #include <fmt/format.h>
 
