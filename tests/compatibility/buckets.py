@@ -10,6 +10,7 @@ import io
 import json
 import os
 import random
+import re
 import shutil
 import subprocess
 import sys
@@ -124,18 +125,22 @@ class BucketTest(HostsTest):
             file = tar.extractfile("parley.toml")
             assert file is not None
             text = file.read()
+            self.assertTrue(tar.getmember("plugins").isdir())
         for index in hosts.members:
             (hosts.home(index) / "plugins").mkdir(parents=True)
             (hosts.home(index) / "kv.toml").write_bytes(text)
         hosts.parley(0, "keys gen")
 
-    def restore_on_new_machines(self, when: str = "latest") -> None:
+    def restore_on_new_machines(self, when: str = "latest") -> str:
         self.lose_all_machines()
+        words = [str(BUILD / "bin/parley"), "backup", "verify", "--from", self.address]
+        without_file = subprocess.check_output(words, cwd=self.hosts.folder, text=True)
+        self.assertIn("all files are intact", without_file)
         self.assertIn("all files are intact", self.hosts.parley(0, "backup verify"))
         cluster = self.report()["cluster"]
         self.hosts.start(*self.hosts.members)
         self.hosts.expect(0, "DBSIZE", "0")
-        self.hosts.parley(0, "backup restore", "kv", "--to", when, "--cluster", cluster)
+        return self.hosts.parley(0, "backup restore", "kv", "--to", when, "--cluster", cluster)
 
     def test_new_machines_restore_after_the_bucket_was_down_slow_and_unreliable(self) -> None:
         hosts = self.hosts
@@ -171,6 +176,8 @@ class BucketTest(HostsTest):
 
     def test_new_machines_restore_the_state_before_a_flush(self) -> None:
         self.hosts.begin()
+        cache = "CONFIG SET maxmemory-databases 3,4 maxmemory-policy allkeys-lfu"
+        self.hosts.expect(0, cache, "OK")
         self.await_backup()
         # So many actions exceed the part of a head that a listing downloads at first.
         commands = "SET a 1\r\nFLUSHALL\r\n" + "SWAPDB 1 2\r\n" * 100
@@ -178,9 +185,34 @@ class BucketTest(HostsTest):
                        input=commands.encode(), capture_output=True, timeout=30, check=True)
         self.await_backup()
         actions = self.report()["actions"]
+        actions = [each for each in actions if not each["action"].startswith("CONFIG")]
         self.assertEqual([each["action"] for each in actions], ["FLUSHALL"] + ["SWAPDB 1 2"] * 100)
-        self.restore_on_new_machines(actions[0]["restore"])
+        self.assertIn(cache, self.restore_on_new_machines(actions[0]["restore"]))
         self.hosts.expect(0, "GET a", "1")
+        mistyped = ["kv", "--to", "latest", "--from", f"s3://{BUCKET}/typo"]
+        refusal = self.hosts.parley(0, "backup restore", *mistyped, status=65)
+        self.assertIn("no backup files were found", refusal)
+        self.hosts.resp = ", clients_max = 77"
+        self.hosts.write()
+        self.assertNotIn("cannot back up", self.hosts.parley(0, "plan"))
+        self.credentials.unlink()
+        self.assertIn("cannot back up to the bucket", self.hosts.parley(0, "plan"))
+
+    def test_a_recovery_names_the_later_writes_of_the_backup(self) -> None:
+        hosts = self.hosts
+        hosts.begin()
+        self.await_backup()
+        hosts.kill(2)
+        hosts.expect(0, "SET late 1", "OK")
+        self.await_backup(0)
+        for index in (0, 1):
+            hosts.kill(index)
+        hosts.start(2)
+        wait_until("r2 answers", lambda: "Errno" not in str(ask(hosts.ports[2], "PING")))
+        advice = re.findall(r"parley backup restore kv.toml (.*)", hosts.parley(2, "recover", "-y"))
+        hosts.expect(2, "EXISTS late", "0")
+        hosts.parley(2, "backup restore", *advice[0].split())
+        hosts.expect(2, "GET late", "1")
 
     def test_a_long_outage_leaves_a_gap_that_is_named(self) -> None:
         hosts = self.hosts

@@ -456,6 +456,14 @@ class ChangeTest(HostsTest):
         self.assertEqual([each["revision"] for each in history], [0, 1, 2])
         edits = ['deployment.data_dir: "data" -> "./data"', "resp.clients_max: 77 -> 88"]
         self.assertEqual(history[2]["edits"], edits)
+        # An earlier base is no conflict for a file that has every later change.
+        text = file.read_text()
+        for base, old, new, status in ((1, "= 88", "= 88", 0), (99, "= 88", "= 88", 0),
+                                       (1, "= 88", "= 88, idle_timeout = '1h'", 0),
+                                       (1, "= 88", "= 77", 78), (99, "= 88", "= 99", 78)):
+            file.write_text(text.replace("revision 2", f"revision {base}").replace(old, new))
+            hosts.parley(1, "plan", status=status)
+        file.write_text(text)
         self.assertIn("(0, 1, 2), found 7", hosts.apply(2, "--revision", "7", status=78))
         hosts.apply(2, "--revision", "1")
         self.assertEqual([hosts.setting(index, "maxclients") for index in range(3)], ["77"] * 3)

@@ -505,7 +505,8 @@ revision::ChangePlanner RunningDeployment::planner_for(revision::ApplyRequest re
   return
       [this, request = std::move(request)](const Revision& current, const revision::Survey& survey,
                                            const revision::DocumentReader& /*read*/) {
-        return plan_file(request, current, survey);
+        return plan_file(without_own_directories(request, current, settings_under(current)),
+                         current, survey);
       };
 }
 
@@ -579,6 +580,7 @@ Status RunningDeployment::check_plan(const Revision& current, revision::ChangePl
   if (!proofs)
     return Error{proofs.error().code, "nothing was changed, because " + proofs.error().message};
   plan.warnings.insert(plan.warnings.end(), proofs->begin(), proofs->end());
+  warn_of_missing_credentials(after->deployment, plan.warnings);
   // `parley status` reports a quota that was too large already.
   if (const auto local = chosen_nodes(after->deployment, nodes_)) {
     std::string warning = after->quota_warning(*local);

@@ -5,10 +5,15 @@
 
 #include "apps/control/start/earlier_call_limit.h"
 #include "apps/host/deployment/address.h"
+#include "apps/host/deployment/toml_editor.h"
 #include "apps/host/keys/secrets.h"
 #include "apps/host/revision/change_view.h"
 #include "apps/host/revision/document.h"
 #include "apps/host/revision/founding_key.h"
+#include "apps/host/s3/s3_address.h"
+#include "apps/host/s3/s3_credentials.h"
+#include "apps/host/startup/host_directories.h"
+#include "apps/service/backup/backup_settings.h"
 
 namespace parley {
 namespace {
@@ -210,6 +215,36 @@ void SettingsPlan::describe(revision::ChangePlan& plan) const {
       "each node takes its settings and its password only from its own files, "
       "because these nodes are down or run an earlier release: " +
       current_.names_of(nodes_of_earlier_release()));
+}
+
+revision::ApplyRequest without_own_directories(revision::ApplyRequest request,
+                                               const revision::Revision& current,
+                                               const revision::NodeSettings& own) {
+  revision::DocumentFiles files = revision::files_of(request.change.content);
+  if (current.is_first() || files.text.find(host_directories_comment) == std::string::npos)
+    return request;
+  const SettingValues wanted = revision::settings_of(revision::tree_of_file(files.text));
+  const TomlEditor applied{revision::files_of(current.documents.back().content).text};
+  TomlEditor editor{files.text};
+  for (const TomlEditor::Path& path :
+       {TomlEditor::Path{"deployment", "data_dir"}, TomlEditor::Path{"keys", "directory"}}) {
+    const std::string key = path.front() + '.' + path.back();
+    const std::optional<std::string> value = applied.written_value(path);
+    if (value == editor.written_value(path)) continue;
+    if (request.restores || setting_in(wanted, key) == setting_in(own.values, key))
+      value ? editor.set(path, *value) : editor.erase(path);
+  }
+  if (const Result<std::string> text = editor.result()) files.text = *text;
+  request.change.content = content_of(files);
+  return request;
+}
+
+void warn_of_missing_credentials(const Deployment& deployment, std::vector<std::string>& warnings) {
+  if (deployment.backup == nullptr || !deployment.backup->directory.starts_with(s3_scheme)) return;
+  if (const Result<S3Credentials> found = S3CredentialSource::from_environment().read(); !found) {
+    warnings.push_back("this node cannot back up to the bucket: " + found.error().message +
+                       "; see docs/guide/backup-s3.md");
+  }
 }
 
 revision::LocalFacts local_facts_of(const revision::NodeSettings& record,

@@ -46,6 +46,15 @@ class SettingsPlan {
   bool ignores_password_ = false;
 };
 
+/// Where the hosts have different directories, those that this host already uses are no edit, and
+/// the revision keeps the ones that it has.
+revision::ApplyRequest without_own_directories(revision::ApplyRequest request,
+                                               const revision::Revision& current,
+                                               const revision::NodeSettings& own);
+
+/// For a backup to a bucket. The command cannot tell, because it has another environment.
+void warn_of_missing_credentials(const Deployment& deployment, std::vector<std::string>& warnings);
+
 /// What a node reports of its settings. `started_with` are those of its start.
 revision::LocalFacts local_facts_of(const revision::NodeSettings& record,
                                     const revision::SettingValues& started_with,

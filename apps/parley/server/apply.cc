@@ -5,6 +5,7 @@
 
 #include <cstdio>
 #include <iostream>
+#include <set>
 
 #include "apps/host/deployment/text_file.h"
 #include "apps/host/deployment/toml_editor.h"
@@ -12,6 +13,7 @@
 #include "apps/host/revision/base_comment.h"
 #include "apps/host/revision/document.h"
 #include "apps/host/revision/founding_key.h"
+#include "apps/host/revision/settings.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/local_nodes.h"
 #include "apps/host/startup/pinned_builds.h"
@@ -151,6 +153,47 @@ Status take_base(ApplyOptions& options) {
   return {};
 }
 
+/// The keys and sources in which `other` differs from `file`, apart from each host's own paths.
+std::set<std::string> parts_differing(const revision::DocumentFiles& file,
+                                      const revision::DocumentFiles& other) {
+  const Result<std::string> adapted = revision::with_local_paths(other.text, file.text);
+  std::set<std::string> parts;
+  for (const std::string& line :
+       revision::differences_between(revision::tree_of_file(file.text),
+                                     revision::tree_of_file(adapted ? *adapted : other.text)))
+    parts.insert(line.substr(0, line.find(": ")));
+  for (const auto& [name, source] : other.sources) {
+    const auto own = file.sources.find(name);
+    if (own != file.sources.end() && own->second != source) parts.insert('/' + name);
+  }
+  return parts;
+}
+
+/// Whether the file lacks a change that was made since revision `base`. If the node has not kept
+/// that revision, any difference may be such a change.
+bool undoes_later_change(const revision::DocumentFiles& file, std::uint64_t base,
+                         const std::vector<revision::PastRevision>& history) {
+  const revision::DocumentFiles current = revision::files_of(history.back().content);
+  const std::set<std::string> edited = parts_differing(file, current);
+  const auto earlier = std::ranges::find(history, base, &revision::PastRevision::number);
+  if (earlier == history.end()) return !edited.empty();
+  // The file does not show whether this host has the build that a later revision has brought.
+  const revision::PluginPins builds = history.back().plugins.value_or(revision::PluginPins{});
+  for (const auto& [plugin, build] : earlier->plugins.value_or(revision::PluginPins{})) {
+    if (builds.contains(plugin) && builds.at(plugin) != build) return true;
+  }
+  return std::ranges::any_of(parts_differing(revision::files_of(earlier->content), current),
+                             [&](const std::string& part) { return edited.contains(part); });
+}
+
+/// The base comment only protects the changes of others, so a file that has them all is current.
+void advance_base(ChangeClient& client, ApplyOptions& options) {
+  const auto history = client.history();
+  if (history && options.base &&
+      !undoes_later_change(revision::files_of(options.change.content), *options.base, *history))
+    options.base = history->back().number;
+}
+
 void refresh_base(const std::string& file, std::uint64_t number) {
   const Result<std::string> text = read_text_file(file, limits::toml_size_max);
   const Status written =
@@ -237,9 +280,11 @@ std::variant<ChangeClient, int> prepare_change(ApplyOptions& options) {
     const auto known = chosen_nodes(*reading.deployment, {options.node});
     if (!known) return fail(exit_code::usage, known.error().message, options.json);
   }
+  const bool has_explicit_base = options.base.has_value();
   if (const Status based = take_base(options); !based) return fail(based.error(), options.json);
   ChangeClient client{*reading.deployment, options.node};
   if (!options.base || options.cancels) return client;
+  if (!has_explicit_base) advance_base(client, options);
   // A node of 0.3.0 would ignore the base.
   if (const auto view = client.current(); view && !view->details && view->number != *options.base) {
     return fail(exit_code::configuration,
