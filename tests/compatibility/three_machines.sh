@@ -93,6 +93,13 @@ start_store
 eventually replies 127.0.0.1 yes GET without-r1
 eventually "$parley" status
 
+# Different directories are no change, whichever host applies the file.
+at_r2() { nsenter --net --target "${space[2]}" env -C ../r2 "$parley" "$@"; }
+at_r2 config get --output fetched.toml
+[[ $(at_r2 plan fetched.toml) == *'Nothing to do'* ]]
+sed -i '/^.resp.$/a clients_max = 98' ../r2/fetched.toml
+[[ $(at_r2 plan fetched.toml) != *data_dir* ]]
+
 # Different directories cause no warning, but a different setting does.
 files_differ() { [[ $("$parley" status --json) == *files_differ* ]]; }
 files_agree() { "$parley" status && ! files_differ; }
@@ -115,3 +122,10 @@ cp "$(dirname "$0")/../fixtures/format_19/data_dir" parley-data/keys/r3
 tar -xOf bundles/r1.tar parley.toml | cmp - parley.toml
 tar -xOf bundles/r2.tar parley.toml | grep '^data_dir = "data"'
 tar -xOf bundles/r3.tar parley.toml | grep '^data_dir = "/var/lib/parley"'
+warnings=$("$parley" keys bundle 2>&1)
+[[ $warnings == *'r2 has the relative data_dir'* && $warnings != *'r'[13]' has the relative'* ]]
+
+# A second growth does not correct the first, and three nodes on one host need a remedy.
+[[ $("$parley" grow --hosts 192.0.2.9 2>&1) != *'also adds'* ]]
+warnings=$("$parley" grow --hosts r5=192.0.2.1,r6=192.0.2.1 2>&1)
+[[ $warnings == *'remove r5, r6 from the file'*'also adds r4 on 192.0.2.9'* ]]

@@ -13,14 +13,17 @@
 #include "apps/host/keys/key_bundle.h"
 #include "apps/host/keys/key_plan.h"
 #include "apps/host/os/socket.h"
+#include "apps/host/revision/document.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/host_directories.h"
 #include "apps/host/startup/opened_deployment.h"
+#include "apps/parley/server/change_client.h"
 #include "apps/parley/server/grown_deployment.h"
 #include "apps/parley/server/host_file.h"
 #include "apps/parley/server/host_setup_steps.h"
 #include "apps/parley/server/local_store.h"
 #include "apps/parley/verbs/verb.h"
+#include "apps/service/resp_settings.h"
 #include "core/text/text.h"
 
 namespace parley::verbs {
@@ -120,6 +123,7 @@ class GrowCommand {
     print_steps(grown.deployment);
     print_founding(grown.deployment);
     print_warnings(grown.deployment);
+    warn_of_unapplied_nodes(grown.deployment);
     warn_of_added_founding_key(original, plan_.toml);
     return exit_code::ok;
   }
@@ -200,8 +204,14 @@ class GrowCommand {
       fmt::print("  New connections of clients need the password in {}.\n",
                  (folder_ / starter_password_file).string());
     }
-    fmt::print("\nKeep {} private and back it up. You need it to add more nodes.\n",
-               keys_directory(deployment).string());
+    std::vector<std::string> needed{file_.string(), keys_directory(deployment).string()};
+    if (const std::string& password = resp_of(deployment).auth_file; !password.empty())
+      needed.push_back(password);
+    for (const std::string& plugins : deployment.plugin_directories) needed.push_back(plugins);
+    fmt::print(
+        "\nKeep a private copy of these on another machine. You need them to add or replace a "
+        "node:\n\n  {}\n",
+        fmt::join(needed, "\n  "));
   }
 
   void print_steps(const Deployment& deployment) const {
@@ -254,13 +264,35 @@ class GrowCommand {
       fmt::print(stderr, "warning: {} is in no bundle; copy it to each new host\n", path);
     const auto object = std::ranges::find(deployment.objects, plan_.object, &ObjectEntry::name);
     const std::vector<PrincipalId>& members = object->membership.order;
-    std::map<std::string, std::size_t> members_on;
-    for (const PrincipalId member : members)
-      ++members_on[std::string{host_of(deployment.principals[member.value].address)}];
-    for (const auto& [host, count] : members_on) {
-      if (2 * count < members.size()) continue;
-      fmt::print(stderr, "warning: the store stops if {} fails, which has {} of {} members\n", host,
-                 count, members.size());
+    std::map<std::string, std::vector<std::string>> members_on;
+    for (const PrincipalId member : members) {
+      const PrincipalEntry& node = deployment.principals[member.value];
+      members_on[std::string{host_of(node.address)}].push_back(node.name);
+    }
+    for (const auto& [host, names] : members_on) {
+      if (2 * names.size() < members.size()) continue;
+      const std::string remedy =
+          members_on.size() < 3
+              ? "Grow it to at least three hosts"
+              : fmt::format("After the apply, remove {} from the file, and apply it again",
+                            fmt::join(names.begin() + 1, names.end(), ", "));
+      fmt::print(stderr, "warning: the store stops if {} fails, which has {} of {} members. {}\n",
+                 host, names.size(), members.size(), remedy);
+    }
+  }
+
+  /// A second `grow` does not correct the first. Only a node that runs here can tell the two apart.
+  void warn_of_unapplied_nodes(const Deployment& deployment) const {
+    const auto history = ChangeClient{deployment, ""}.history();
+    if (!history) return;
+    const TomlEditor running{revision::files_of(history->back().content).text};
+    if (running.find({"principals"}) == nullptr) return;
+    for (const StarterNode& node : plan_.earlier) {
+      if (running.find({"principals", node.name}) != nullptr) continue;
+      fmt::print(stderr,
+                 "warning: the file also adds {} on {}, which the running cluster lacks. If that "
+                 "is a mistake, remove the node from the file, and run `parley keys bundle`\n",
+                 node.name, node.host);
     }
   }
 

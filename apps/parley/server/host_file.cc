@@ -6,6 +6,7 @@
 #include <climits>
 
 #include "apps/control/start/first_contact.h"
+#include "apps/host/deployment/address.h"
 #include "apps/host/deployment/text_file.h"
 #include "apps/host/deployment/toml_editor.h"
 #include "apps/host/keys/key_bundle.h"
@@ -16,6 +17,8 @@
 #include "apps/host/revision/base_comment.h"
 #include "apps/host/revision/founding_key.h"
 #include "apps/host/startup/revision_reader.h"
+#include "apps/parley/server/local_store.h"
+#include "apps/parley/server/starter_deployment.h"
 #include "apps/text/json_writer.h"
 
 namespace parley {
@@ -36,6 +39,21 @@ Result<std::string> text_for_host(const Deployment& deployment, const std::files
   // By default the keys are in the data directory, but the bundle keeps them beside the file.
   editor.set({"keys", "directory"}, json_quoted(relative_key_directory(deployment, file)));
   return editor.result();
+}
+
+/// The service may not write beside its deployment file. A node that has its data here is known to
+/// run in another way.
+void warn_of_relative_data_dir(const Deployment& deployment, const std::string& text,
+                               const PrincipalEntry& node) {
+  const TomlEditor editor{text};
+  const TomlValue* const path = editor.find({"deployment", "data_dir"});
+  if (path == nullptr || path->text.find_first_of("/~$") == 0 || has_loopback_host(node.address) ||
+      has_data_here(deployment, node.name))
+    return;
+  fmt::print(stderr,
+             "warning: the bundle of {} has the relative data_dir {}, but the systemd service may "
+             "write only to {}\n",
+             node.name, json_quoted(path->text), starter_data_directory);
 }
 
 bool has_next_key_epoch(const Deployment& deployment) {
@@ -113,6 +131,7 @@ Result<std::filesystem::path> write_host_bundle(const Deployment& deployment,
                                                 const std::filesystem::path& directory) {
   const Result<std::string> own = text_for_host(deployment, file, text, node);
   if (!own) return own.error();
+  warn_of_relative_data_dir(deployment, *own, deployment.principals[node.value]);
   return write_key_bundle(deployment, file, node, directory, &*own);
 }
 
