@@ -82,8 +82,8 @@ void Node::State::release_held() {
   for (Hosted& each : instances) {
     if (each.guarded && !each.suspension && guard->has_lost(each.id))
       each.suspension =
-          "it lost data that it cannot restore. If a majority is intact, it waits for a renewal "
-          "(`parley apply --renew` forces one). Otherwise run `parley recover` at an intact node";
+          "it lost data that it cannot restore. An intact majority repairs it by itself, or with "
+          "`parley apply --renew OBJECT`. Otherwise run `parley recover` at an intact node";
   }
   // One by one, because a timer's step may cancel the next.
   const auto is_free = [&](const TimerKey& key) { return !is_held(*hosted(key.instance)); };

@@ -21,7 +21,10 @@ mode_t forbidden_secret_permissions(uid_t owner) {
 std::optional<SecretFileFault> check_secret_file(const std::filesystem::path& file) {
   struct stat facts {};
   if (stat(file.c_str(), &facts) != 0) {
-    return SecretFileFault{"cannot read " + file.string() + ": " + std::strerror(errno), {}};
+    const int cause = errno;
+    return SecretFileFault{
+        "cannot read " + file.string() + ": " + std::strerror(cause),
+        cause == ENOENT ? "put the file back, or create it with a new secret and mode 0600" : ""};
   }
   if (!S_ISREG(facts.st_mode)) {
     return SecretFileFault{"expected a regular file at " + file.string(),

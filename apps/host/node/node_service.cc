@@ -145,7 +145,10 @@ std::optional<HttpResponse> NodeService::refusal_of(const HttpRequest& request,
   const bool is_program = request.path.starts_with(programs_prefix);
   if (!is_program && !request.path.starts_with(objects_prefix)) return std::nullopt;
   const std::string what = is_program ? "programs" : "objects";
-  if (!loopback) return json_failure(403, what + " are served only to clients on this machine");
+  if (!loopback) {
+    return json_failure(
+        403, what + " are served only to clients on this machine; run this on a node's host");
+  }
   // A page from anywhere, open in a browser here, also calls from this machine.
   if (request.origin || !names_loopback(request.host)) {
     return json_failure(403, what +
