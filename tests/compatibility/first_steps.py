@@ -265,17 +265,22 @@ class FirstStepsTest(unittest.TestCase):
         steps = [["AUTH", "app", "any"], ["PARLEY.PULL"], ["PARLEY.INVOKE", *probe]]
         invoked = int(re.findall(r"a method of (\d+)", replies_to(port, steps))[0])
         of_user = invoked - method_size(probe)
-        pushed = "'result', 'done'"
+        # The patterns have the reply of the invoke, and then the equal result of the push.
+        pushed = r" (done) \['time'.*'result', '\1'"
+        forbidden = r" (-ERR The user executing the script can't run).*'result', .\1"
+        # Such a script is admitted, but its argument is more than the script may hold.
+        admitted = "script exceeded its budget"
+        too_large = "OOM a request of"
         invoke_limit = "a method of 1048577 bytes exceeds the limit"
         cases: list[tuple[str, list[str], list[str], int, str, str]] = [
             (branch, [], run, mib - 1, pushed, invoke_limit),
             (f"SELECT 1;{branch}", ["PARLEY.DB", "1"], run, mib - 1, pushed, invoke_limit),
             (f"AUTH app any;{branch}", [], run, mib - of_user, pushed, invoke_limit),
-            (f"AUTH app any;{branch}", [], flush, mib - of_user, "permission", invoke_limit),
+            (f"AUTH app any;{branch}", [], flush, mib - of_user, forbidden, invoke_limit),
             ("PARLEY.CALL ID a 1 kv *", [], ["SET", "k"], mib - 128, "OK", "with a request id"),
-            ("*", [], run, 16 * mib, "done", "OOM a request of"),
-            ("PARLEY.CALL kv *", [], run, 16 * mib, "done", "OOM a request of"),
-            ("MULTI;*;EXEC", ["PARLEY.EXEC", "0", "4"], run, 16 * mib, "done", "OOM a request of"),
+            ("*", [], run, 16 * mib, admitted, too_large),
+            ("PARLEY.CALL kv *", [], run, 16 * mib, admitted, too_large),
+            ("MULTI;*;EXEC", ["PARLEY.EXEC", "0", "4"], run, 16 * mib, admitted, too_large),
         ]
         for script, prefix, command, size, reply, refusal in cases:
             filler = size - 64
@@ -286,7 +291,7 @@ class FirstStepsTest(unittest.TestCase):
                 lines = [line.split() for line in script.split(";")]
                 steps = [line[:-1] + full if line[-1] == "*" else line for line in lines]
                 with self.subTest(script=script, excess=excess):
-                    self.assertIn(expected, replies_to(port, steps))
+                    self.assertRegex(replies_to(port, steps), expected)
 
     def test_earlier_revisions_keep_a_rotated_key_epoch(self) -> None:
         self.start("--nodes", "3")

@@ -120,6 +120,9 @@ class Branches {
   /// bytes that did not need it.
   static constexpr EntryIndex unused_entries_max = 16;
   static constexpr std::uint64_t unused_bytes_max = std::uint64_t{256} << 10;
+  /// An invoked method may grow by this much when it is prepared. Without room to replace it, the
+  /// invoke would report a refusal, and the push would then prepare and apply the method.
+  static constexpr std::size_t replacement_room_min = 4'096;
 
   struct Methods {
     EntryIndex base = 0;
@@ -256,8 +259,12 @@ inline Bytes Branches::rehearse(Branch id, Methods& branch, const auto& replica)
   }
   Bytes result;
   while (rehearsal_->methods < branch.methods.size()) {
-    SharedBytes& method = branch.methods[rehearsal_->methods++];
-    result = speculate(*rehearsal_->state, method, method_size_max).result;
+    const auto method = branch.methods.begin() + static_cast<std::ptrdiff_t>(rehearsal_->methods);
+    const std::size_t size_max = std::max(method_size_max, method->size() + replacement_room_min);
+    Prepared prepared = speculate(*rehearsal_->state, *method, size_max);
+    branch.methods.insert(method, prepared.leading.begin(), prepared.leading.end());
+    rehearsal_->methods += prepared.leading.size() + 1;
+    result = std::move(prepared.result);
   }
   return result;
 }
