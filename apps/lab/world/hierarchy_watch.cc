@@ -189,9 +189,15 @@ std::string HierarchyWatch::unfinished(const Tables& current) const {
   std::string text;
   for (const auto& [program, hierarchy] : hierarchies_) {
     if (current.instance(program.first) == nullptr) continue;  // The domain is not open.
+    const PrincipalSet& listed = current.instance(program.second)->hosts;
+    // Only a domain's own components report to its Oracle. Without any, its map stays as it is.
+    const auto is_in_domain = [&components = hierarchy.components](PrincipalId node) {
+      return components.contains(node);
+    };
+    if (hierarchy.is_domain && std::ranges::none_of(listed.members(), is_in_domain)) continue;
     for (const auto& [node, component] : hierarchy.components) {
       const HierarchyPart& part = component.history.back().part;
-      const bool is_listed = current.instance(program.second)->hosts.contains(node);
+      const bool is_listed = listed.contains(node);
       if (is_listed ? is_full(part) : part.empty()) continue;
       text += (text.empty() ? "" : ", ") + hierarchy.program->name + " of node " +
               std::to_string(node.value) +

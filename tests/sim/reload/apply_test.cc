@@ -81,7 +81,8 @@ TEST(ApplySimulationTest, DomainsCloseWithTheirLastNodesAndTheHierarchyKeepsItsS
 }
 
 TEST(ApplySimulationTest, TheRemovalOfTheLastFullMemberIsReported) {
-  const CampaignReport report = run_seeds({"domains", "domains_deserted"}, aimed({}), 1);
+  const Names names{"domains", "domains_opened", "domains_deserted"};
+  const CampaignReport report = run_seeds(names, changes::change_plan(), 4);
   EXPECT_EQ(report.never_reached({"apply_removed_last_full_member"}), Names{});
 }
 
