@@ -31,7 +31,6 @@ class Mistake(NamedTuple):
     replacement: str
     places: int = 1
     lemma: str = ""  # A step of the safety argument, which is checked as a further invariant.
-    version: str = ""  # The folder of an earlier version, if the seed is one for that source.
 
 
 MISTAKES = [
@@ -42,8 +41,8 @@ MISTAKES = [
     Mistake("pbft", "volatile certificates", 1,
             "VAR Map<Nat, Prepared>", "VOLATILE VAR Map<Nat, Prepared>"),
     # Few seeds find this one, and any edit of the program changes which.
-    Mistake("pbft", "several view changes of one replica", 5,
-            " AND CARD({c.from : c IN n.changes}) == Q", "", version="0.4.0"),
+    Mistake("pbft", "several view changes of one replica", 35,
+            " AND CARD({c.from : c IN n.changes}) == Q", ""),
     Mistake("hotstuff", "no lock", 5, "VIEW(p.justify) >= locked", "TRUE"),
     Mistake("hotstuff", "a commit without consecutive views", 6,
             "chain[i + 2].view == chain[i].view + 2", "TRUE"),
@@ -57,7 +56,7 @@ def deploy(mistake: Mistake, folder: Path) -> Path:
     """Writes the program with the mistake, and returns a deployment that interprets it."""
     name = mistake.program
     home = EXAMPLES / name if (EXAMPLES / name).is_dir() else HERE
-    source = (home / mistake.version / f"{name}.mommie").read_text()
+    source = (home / f"{name}.mommie").read_text()
     # No log has to be converted, and some mistakes would rule that out.
     source = re.sub(r"^SUCCEEDS .*", "", source, flags=re.M)
     if source.count(mistake.text) != mistake.places:
