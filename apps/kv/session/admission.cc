@@ -32,7 +32,7 @@ bool may_name_databases(std::string_view rules) {
 std::size_t Admission::held_bytes() const {
   if (!held_) return 0;
   std::size_t bytes = 0;
-  for (const std::string& word : held_->words) bytes += word.size() + sizeof(word);
+  for (const std::string& word : held_->words) bytes += word.size() + sizeof(std::string);
   return bytes;
 }
 
