@@ -186,7 +186,8 @@ const char* ObjectService::outage_of(const ServiceRequest& request, CallMode mod
   // An earlier push of the same branch may have been committed, so a push ends as unknown.
   if (request.port == port_push) return nullptr;
   if (awaits_space_) return "this node is waiting for disk space";
-  if (tables_.instance(request.instance) == nullptr) return "the object has been removed";
+  if (tables_.instance(request.instance) == nullptr)
+    return "the object has been removed or replaced";
   if (driver_.suspension(request.instance) != nullptr)
     return "the object is suspended on this node";
   if (const DAppEntry* const dapp = dapp_of(tables_.deployment, request.instance)) {

@@ -64,7 +64,7 @@ groups:
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="certificate_refused"}', labels: { cause: "The new files of a certificate are unusable", remedy: "Correct the files of the certificate. The node's log says what is wrong with them." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="quota_full"}', labels: { cause: "Writes are refused at the memory quota", remedy: "Delete keys, or raise [resp] memory_quota." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="quota_near"}', labels: { cause: "Over 90 percent of the memory quota is used", remedy: "Delete keys, or raise [resp] memory_quota." } }
-      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="member_missing"}', labels: { cause: "A member is missing", remedy: "Bring the missing member back before you stop another. If it runs, see why it is not ready. Replace it only if its disk is lost. If a change was abandoned, apply the file again." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="member_missing"}', labels: { cause: "A member is missing", remedy: "Bring the missing member back before you stop another. If it runs, see why it is not ready. Replace it only if its disk is lost. If a change was abandoned, apply the file again. If a domain has lost nodes, replace its other nodes too." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="change_unfinished"}', labels: { cause: "A change is unfinished", remedy: "While the change runs, keep every node running. An automatic renewal needs nothing else. If parley status says that an apply was abandoned, apply a corrected file." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="snapshots_differ"}', labels: { cause: "The snapshots differ", remedy: "Check that the plugin is deterministic; see docs/operating/comparison.md." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="backup_failing"}', labels: { cause: "The backup cannot be written", remedy: "Repair the backup's disk, bucket or credentials; parley status names the cause. The backup then resumes by itself." } }
@@ -272,7 +272,7 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "{{ $labels.exported_instance }} has too few available members"
-          description: "Bring the missing member back before you stop another. If it runs, see why it is not ready. Replace it only if its disk is lost. If a change was abandoned, apply the file again."
+          description: "Bring the missing member back before you stop another. If it runs, see why it is not ready. Replace it only if its disk is lost. If a change was abandoned, apply the file again. If a domain has lost nodes, replace its other nodes too."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleytoofewmembers"
 
       - alert: ParleyFrequentElections

@@ -244,6 +244,41 @@ class ProofTest(HostsTest):
         self.assertEqual(out, back)
         self.assertGreater(int(str(out)), 4)
 
+    def test_a_dapp_takes_no_calls_while_only_some_parts_have_changed(self) -> None:
+        def tables(seats: int, backend: str) -> str:
+            """The handover of `spare`, which waits for r3, lies between those of the parts."""
+            leg = f"{{ source = 'trip.ado', ado = 'Leg', SEATS = {seats} }}"
+            return table("out", leg) + spare(backend) + table("back", leg)
+
+        hosts = self.hosts
+        self.put("trip.ado", TRIP)
+        (hosts.home(3) / "trip.ado").write_text(TRIP)
+        hosts.standbys, hosts.served = [3], ["trip", "out", "back"]
+        hosts.tables = tables(1, "multi_paxos") + dapp("Trip")
+        hosts.begin()
+        for sequence in 1, 2:
+            hosts.expect(1, f"PARLEY.CALL ID alice {sequence} trip book", "OK")
+        hosts.kill(3)
+        higher = tables(9, "raft") + dapp("Trip")
+        self.run_on("apply", higher, "--without", "r3", "--no-wait")
+        wait_until("the change waits", lambda: "hand over spare" in hosts.log(0), 90)
+        self.assertIn("DApp trip takes no calls", hosts.parley(0, "apply", "--cancel"))
+        hosts.start(3)
+        hosts.kill(1)
+        hosts.start(1)
+        hosts.expect(1, "PARLEY.CALL out count", "2")
+        refusal = "is waiting for `parley apply`"
+        self.assertIn(refusal, str(ask(hosts.ports[1], "PARLEY.CALL trip book")))
+        self.assertIn("DApp trip takes no calls, because", hosts.parley(0, "status", status=1))
+        with ThreadPoolExecutor() as pool:
+            change = pool.submit(self.run_on, "apply", higher)
+            while not wait([change], 0.05).done:
+                self.assertRegex(str(ask(hosts.ports[1], "PARLEY.CALL trip book")), f"OK|{refusal}")
+            self.assertIn("is applied", change.result())
+        hosts.expect(2, "PARLEY.CALL ID alice 3 trip book", "OK")
+        out, back = (ask(hosts.ports[0], f"PARLEY.CALL {leg} count") for leg in ("out", "back"))
+        self.assertEqual(out, back)
+
     def test_a_node_keeps_its_program_if_its_state_has_outgrown_the_new_one(self) -> None:
         self.put("tally.mommie", ECHO)
         self.hosts.tables = tally(1)

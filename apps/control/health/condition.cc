@@ -92,7 +92,8 @@ constexpr ConditionRule rules_by_kind[] = {
     {ConditionKind::OtherHistory, "other_history", ConditionEffect::Degraded,
      "Two stores exist, and the one that serves may be the wrong one. Delete nothing, and follow "
      "\"Two histories\" in docs/operating/histories.md."},
-    // An object is frozen for an upgrade of its code, and refuses writes.
+    // An object is frozen for an upgrade of its code, and refuses writes. A DApp has this
+    // condition while it takes no calls, because an abandoned change has moved only some parts.
     {ConditionKind::Frozen, "frozen", ConditionEffect::Degraded,
      "Finish or undo the upgrade as docs/plugins/changing.md describes."},
     // The certificate of a link or of a Redis port has expired.
@@ -115,7 +116,8 @@ constexpr ConditionRule rules_by_kind[] = {
     // The Oracle of a domain has it once removals leave the domain with fewer than three nodes.
     {ConditionKind::MemberMissing, "member_missing", ConditionEffect::Degraded,
      "Bring the missing member back before you stop another. If it runs, see why it is not ready. "
-     "Replace it only if its disk is lost. If a change was abandoned, apply the file again."},
+     "Replace it only if its disk is lost. If a change was abandoned, apply the file again. If a "
+     "domain has lost nodes, replace its other nodes too."},
     // An apply or an automatic renewal is running or was abandoned, or the file that the nodes
     // follow with `parley run --follow` is not in effect.
     {ConditionKind::ChangeUnfinished, "change_unfinished", ConditionEffect::Warning,

@@ -114,13 +114,15 @@ class ReviewPlanner {
   std::vector<PlanStep> review_of_dapps(const std::vector<const DAppEntry*>& dapps) const {
     std::vector<PlanStep> steps;
     const PrincipalSet nodes = callers_of(parts_);
+    const std::vector<InstanceId> held = current_.held_dapps();
     for (const InstanceRecord& record : next_.instances) {
       const DAppEntry* dapp = dapp_of(running_, record.id);
       if (dapp == nullptr) dapp = dapp_of(wanted_, record.id);
-      if (dapp != nullptr && record.stage == InstanceStage::Current &&
-          has_part_among(*dapp, parts_))
-        steps.push_back(
-            {StepKind::Hold, "hold the calls to DApp " + record.name, record.id, nodes});
+      if (dapp == nullptr || record.stage != InstanceStage::Current) continue;
+      const bool is_held = std::ranges::count(held, record.id) > 0;
+      if (!is_held && !has_part_among(*dapp, parts_)) continue;
+      steps.push_back({StepKind::Hold, "hold the calls to DApp " + record.name, record.id,
+                       is_held ? PrincipalSet{} : nodes});
     }
     for (const std::string& part : parts_) {
       if (current_.instance(next_.current(part)->id) != nullptr)
@@ -180,6 +182,7 @@ Status add_review_steps(const Revision& current, const Contents& running,
   ReviewPlanner planner{current, running.deployment, wanted->deployment, next};
   if (wanted->assumptions == nullptr) return {};
   std::set<std::string> names;
+  for (const InstanceId dapp : current.held_dapps()) names.insert(current.instance(dapp)->name);
   // After an abandoned change, a DApp may differ from the previous file or from the one it runs.
   for (const Revision& compared : {next, planner.with_running_dapps()}) {
     Result<std::set<std::string>> changed = changed_on_any_node(compared, read);

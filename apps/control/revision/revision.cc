@@ -128,11 +128,20 @@ bool Revision::has_step(StepKind kind) const {
 }
 
 std::vector<InstanceId> Revision::held_dapps() const {
+  const auto is_done_after = [this](std::size_t index, StepKind kind) {
+    const auto done = std::span{steps}.first(steps_done).subspan(std::min(index, steps_done));
+    return std::ranges::count(done, kind, &PlanStep::kind) > 0;
+  };
   std::vector<InstanceId> dapps;
-  const std::size_t begun = steps_done + joint_steps().size();
-  for (std::size_t i = 0; step() != nullptr && i < begun; ++i) {
-    if (steps[i].kind == StepKind::Hold) dapps.push_back(steps[i].instance);
-    if (steps[i].kind == StepKind::Resume && i < steps_done) return {};
+  for (std::size_t i = 0; i < steps.size(); ++i) {
+    if (steps[i].kind != StepKind::Hold || instance(steps[i].instance) == nullptr ||
+        is_done_after(i, StepKind::Resume))
+      continue;
+    // A hold outlasts an abandoned change that has moved a part, because no proof covers the
+    // mixture. The next change takes it over as a Hold for which no node has to do anything.
+    const bool is_in_force = step() != nullptr ? i < steps_done + joint_steps().size()
+                                               : is_done_after(i, StepKind::Handover);
+    if (is_in_force || steps[i].nodes.empty()) dapps.push_back(steps[i].instance);
   }
   return dapps;
 }
@@ -307,6 +316,10 @@ Revision after_failure(Revision revision, std::string reason) {
         (step.kind == StepKind::Resume &&
          revision.instance(step.instance)->stage == InstanceStage::Incoming))
       revision.erase(step.instance);
+  }
+  for (const InstanceId dapp : revision.held_dapps()) {
+    revision.failure += "; DApp " + revision.instance(dapp)->name +
+                        " takes no calls until a change has reached all of its parts";
   }
   return revision;
 }

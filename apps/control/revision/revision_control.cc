@@ -6,6 +6,7 @@
 #include "apps/control/revision/revision_file.h"
 #include "apps/control/start/earlier_call_limit.h"
 #include "apps/control/start/first_contact.h"
+#include "apps/control/status/cluster_conditions.h"
 #include "apps/service/coverage_mark.h"
 #include "core/kernel/node.h"
 #include "oracle/hierarchy/hierarchy_health.h"
@@ -249,6 +250,16 @@ void RevisionControl::add_to(dashboard::NodeReport& report) const {
   report.revision = progress.revision->number;
   report.change = change_in_words(*progress.revision);
   report.revision_refused = !progress.problem.empty();
+  if (progress.revision->failure.empty()) return;
+  for (const InstanceId dapp : progress.revision->held_dapps()) {
+    const std::string& name = progress.revision->instance(dapp)->name;
+    report.conditions.push_back(dashboard::view_of_condition(
+        {ConditionKind::Frozen, name,
+         "DApp " + name +
+             " takes no calls, because an abandoned change has reached only some of its parts. "
+             "Apply the new or the previous file."},
+        progress.revision->nodes[environment_.self().value].name));
+  }
 }
 
 }  // namespace parley::revision

@@ -204,14 +204,15 @@ void add_service_faults(const ClusterStatus& status, Conditions& out) {
 }
 
 /// Several nodes may report the same fault of an instance, so the first one speaks for the others.
-void add_hierarchy_faults(const ClusterStatus& status, Conditions& out) {
+void add_reported_faults(const ClusterStatus& status, Conditions& out) {
   std::set<std::string> instances;
   for (const NodeStatus& node : status.nodes) {
     if (!node.answers() || !node.report) continue;
     for (const ConditionView& each : node.report->conditions) {
-      if (each.name == rule_of(ConditionKind::MemberMissing).name &&
-          instances.insert(each.instance).second)
-        out.push_back({ConditionKind::MemberMissing, each.instance, each.detail});
+      for (const ConditionKind kind : {ConditionKind::MemberMissing, ConditionKind::Frozen}) {
+        if (each.name == rule_of(kind).name && instances.insert(each.instance).second)
+          out.push_back({kind, each.instance, each.detail});
+      }
       if (each.name != rule_of(ConditionKind::ProtocolStalled).name ||
           !instances.insert(each.instance).second)
         continue;
@@ -278,7 +279,7 @@ Conditions cluster_conditions(const ClusterStatus& status) {
   add_other_histories(status, conditions);
   add_replica_faults(status, conditions);
   add_service_faults(status, conditions);
-  add_hierarchy_faults(status, conditions);
+  add_reported_faults(status, conditions);
   add_redundancy_faults(status, conditions);
   if (conditions.empty()) add_tolerance_faults(status, conditions);
   add_warnings(status, conditions);
