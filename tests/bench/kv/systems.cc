@@ -151,8 +151,11 @@ Parley::Parley(const ParleyOptions& options, const std::filesystem::path& direct
   toml_ += has_gateway_ ? "\n[groups]\nreplicas = [\"r2\", \"r3\", \"r4\", \"r5\"]\n"
                           "\n[[non_repudiation]]\nfrom = \"*\"\nmechanism = \"ed25519\"\n"
                         : "\n[groups]\nreplicas = [\"r1\", \"r2\", \"r3\"]\n";
+  // The build that `--previous` names may lack the faster mechanism.
+  const bool has_ghash =
+      std::filesystem::exists(options.build / "plugins/authenticator/ghash_aes.so");
   toml_ += fmt::format("\n[[authentication]]\nbetween = \"* <-> *\"\nmechanisms = [\"{}\"]\n",
-                       has_gateway_ ? "hmac_sha256" : "ghash_aes");
+                       has_ghash && !has_gateway_ ? "ghash_aes" : "hmac_sha256");
   toml_ += "\n[[link]]\nbetween = \"* <-> *\"\nkind = \"" + options.link + "\"\n";
   toml_ += "\n[log]\nlevel = \"warn\"\n";
   if (!options.plugin_directory.empty()) {
