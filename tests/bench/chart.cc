@@ -17,9 +17,10 @@ constexpr double row_height = 20;
 constexpr double letter_width = 7;
 constexpr double label_width = 26;
 
-/// Told apart without seeing colours well (Okabe and Ito's palette).
-constexpr const char* colours[] = {"#0072b2", "#d55e00", "#009e73", "#cc79a7",
-                                   "#e69f00", "#56b4e9", "#000000", "#999999"};
+/// Told apart without seeing colours well (Okabe and Ito's palette). The last two are Paul Tol's,
+/// so that each of the ten backends has its own.
+constexpr const char* colours[] = {"#0072b2", "#d55e00", "#009e73", "#cc79a7", "#e69f00",
+                                   "#56b4e9", "#000000", "#999999", "#882255", "#999933"};
 using ColourOf = std::map<std::string, const char*>;
 
 /// From a value to its share of the way between two others.
