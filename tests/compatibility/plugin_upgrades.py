@@ -120,9 +120,11 @@ class Template:
         self.folder = hosts.folder / self.name
         options = ["--kind", kind.name, "--language", kind.language, "--directory", self.folder]
         run(prefix / "bin/parley", "plugins", "new", self.name, *options)
-        self.source = self.folder / (self.name + (".c" if self.is_c else ".cc"))
-        factory = r"((?:Factory::(?:create|open)|void\* create)\([^{]*\{)"
-        text, found = re.subn(factory, r"\1 on_create();", self.source.read_text())
+        names = r"Factory::create|Factory::open|create_protocol|void\* create"
+        factory = re.compile(rf"((?:{names})\([^{{]*\{{)")
+        sources = self.folder.glob("*.c" if self.is_c else "*.cc")
+        [self.source] = [each for each in sources if factory.search(each.read_text())]
+        text, found = factory.subn(r"\1 on_create();", self.source.read_text())
         assert found == 1
         self.source.write_text("void on_create(void);\n" + text)
         self.hook = self.source.with_stem("hook")

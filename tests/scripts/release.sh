@@ -48,6 +48,11 @@ correct_old_scripts() {
   # A founder may compile its own build of a plugin.
   sed -i '/def test_a_founder_whose_build_differs_beyond/,/from another source/d' \
     "$of_0_4_0/plugin_upgrades.py"
+  # The backend template is now a Raft. The script edits the text of the templates, so 0.4.0 writes
+  # them, and they are built against the present headers.
+  local of_old
+  of_old=$(realpath "$(release_build 0.4.0)")
+  sed -i "/\"plugins\", \"new\"/s|prefix|Path(r\"$of_old\")|" "$of_0_4_0/plugin_upgrades.py"
 }
 
 prepare_upgrades() {
