@@ -150,6 +150,14 @@ void machine_commit(benchmark::State& state, const Plugin* backend, const Plugin
   state.SetItemsProcessed(exchange.decided());
 }
 
+/// False for a log backend, because the host builds the Machine around its protocol.
+bool has_own_machine(const Plugin& backend, const Plugin& object) {
+  const auto initial = static_cast<const ObjectFactory*>(object.factory.get())
+                           ->create(default_config(*object.descriptor));
+  return static_cast<const BackendFactory*>(backend.factory.get())
+             ->create({*initial, default_config(*backend.descriptor)}) != nullptr;
+}
+
 void clone(benchmark::State& state, const Plugin* backend, const Plugin* object) {
   const auto& factory = *static_cast<const BackendFactory*>(backend->factory.get());
   const auto initial = static_cast<const ObjectFactory*>(object->factory.get())
@@ -179,6 +187,10 @@ void register_machines(std::vector<Ratio>& ratios) {
     if (!static_cast<const BackendFactory*>(backend->factory.get())->source().empty()) {
       std::printf("  skipped     %s: needs the runtime of programs; see bench backends\n",
                   name.c_str());
+      continue;
+    }
+    if (!has_own_machine(*backend, *object)) {
+      std::printf("  skipped     %s: needs the host's log; see bench kv\n", name.c_str());
       continue;
     }
     benchmark::RegisterBenchmark((name + "/step").c_str(), machine_step, backend, object);
