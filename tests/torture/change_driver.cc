@@ -13,10 +13,17 @@ namespace parley::torture {
 namespace {
 
 constexpr std::chrono::seconds change_patience{120};
+constexpr std::chrono::seconds port_patience{60};
 
+/// Returns the node's first answer, or an empty text if it gives none. The last fault may have
+/// killed the node after the change was applied, so its port may not be open yet.
 std::string info_of(const std::string& address) {
+  const auto end = std::chrono::steady_clock::now() + port_patience;
   RespClient client;
-  if (!client.connect(address, std::chrono::seconds{5})) return {};
+  while (!client.connect(address, std::chrono::seconds{5})) {
+    if (std::chrono::steady_clock::now() > end) return {};
+    std::this_thread::sleep_for(std::chrono::milliseconds{20});
+  }
   return client.commands({{"INFO", "clients"}}, std::chrono::seconds{10}).text;
 }
 
@@ -103,8 +110,13 @@ void ChangeDriver::finish(const std::atomic<bool>& stopping) {
 
 void ChangeDriver::check_setting(std::uint64_t expected) {
   for (const std::string& address : cluster_.addresses()) {
-    if (info_of(address).find(fmt::format("maxclients:{}\r", expected)) == std::string::npos)
-      cluster_.note(fmt::format("the node at {} lacks clients_max = {}", address, expected));
+    const std::string info = info_of(address);
+    if (info.empty()) {
+      cluster_.note(fmt::format("the node at {} did not answer INFO", address));
+    } else if (info.find(fmt::format("maxclients:{}\r", expected)) == std::string::npos) {
+      cluster_.note(fmt::format("the node at {} lacks clients_max = {}; it answered:\n{}", address,
+                                expected, info));
+    }
   }
 }
 
