@@ -35,6 +35,8 @@ TEST_F(RedisClientsTest, RedisCliSeesOneStoreOnEveryNode) {
   EXPECT_EQ(cli("r3", "INCR greeting").output.substr(0, 4), "ERR ");
   EXPECT_EQ(cli("r1", "MSET a 1 b 2").output, "OK\n");
   EXPECT_EQ(cli("r3", "--scan").output.find("greeting") == std::string::npos, false);
+  // The role follows readiness, which needs a heartbeat and so can trail the first commands.
+  ASSERT_TRUE(is_ready("r1"));
   EXPECT_NE(cli("r1", "INFO").output.find("role:master"), std::string::npos);
   EXPECT_NE(cli("r1", "PARLEY.STATUS").output.find("multi_paxos"), std::string::npos);
   EXPECT_EQ(cli("r1", "FROB x").output.substr(0, 19), "ERR unknown command");
