@@ -539,13 +539,8 @@ std::optional<Revision> Reconciler::next_step_or_voters() const {
     if (intact.size() < majority(members.size()))
       return after_failure(current, "too many members of the new instance have lost their data");
   }
-  // The voters follow the members, once a majority of these can take over.
   if (step == nullptr || step->kind == StepKind::RemoveNodes) {
-    const PrincipalSet ready = heard() & peers_.at_version(current.version);
-    // A node that has yet to store this version may be the only one that knows the members.
-    const auto objects = with_applied_members(last_survey().objects, current, deployment());
-    const PrincipalSet voters = preferred_voters(deployment(), objects, current.leaving());
-    if (voters != current.voters && (voters & ready).size() >= majority(voters.size())) {
+    if (const PrincipalSet voters = voters_for(current); voters != current.voters) {
       Revision next = current;
       ++next.version;
       next.voters = voters;
@@ -555,9 +550,21 @@ std::optional<Revision> Reconciler::next_step_or_voters() const {
   }
   const PeerTable::Verdict verdict = peers_.verdict(current, live());
   if (verdict.outcome == StepOutcome::Pending) return std::nullopt;
-  if (verdict.outcome == StepOutcome::Done)
-    return current.withholds_release() ? after_authorization(current) : after_step(current);
-  return after_failure(current, current.is_cancelling ? "cancelled" : verdict.detail);
+  if (verdict.outcome != StepOutcome::Done)
+    return after_failure(current, current.is_cancelling ? "cancelled" : verdict.detail);
+  Revision next = current.withholds_release() ? after_authorization(current) : after_step(current);
+  // Once a change is reported as applied, the voters must survive the loss of an earlier member.
+  if (next.step() == nullptr) next.voters = voters_for(next);
+  return next;
+}
+
+/// The voters follow the members, once a majority of these can take over.
+PrincipalSet Reconciler::voters_for(const Revision& revision) const {
+  const PrincipalSet ready = heard() & peers_.at_version(stored_->version);
+  // A node that has yet to store this version may be the only one that knows the members.
+  const auto objects = with_applied_members(last_survey().objects, revision, deployment());
+  const PrincipalSet voters = preferred_voters(deployment(), objects, stored_->leaving());
+  return (voters & ready).size() >= majority(voters.size()) ? voters : stored_->voters;
 }
 
 ChangeProgress Reconciler::progress() const {

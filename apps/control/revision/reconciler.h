@@ -137,6 +137,7 @@ class Reconciler {
   void coordinate();
   std::optional<Revision> next_version() const;
   std::optional<Revision> next_step_or_voters() const;
+  PrincipalSet voters_for(const Revision& revision) const;
   PrincipalSet heard() const { return peers_.heard_since(now() - options_.silence_max); }
 
   ObjectService& service_;

@@ -110,5 +110,19 @@ TEST(ClusterPastTest, ALeaderThatIsBeingRemovedRepeatsAFailedTransfer) {
   }
 }
 
+TEST(ClusterPastTest, AGrownClusterCanBeChangedWithoutItsFirstNodeAsSoonAsTheApplyEnds) {
+  const SimulatedDeployment lab = changing_cluster({"past/one", "past/three"});
+  Cluster cluster{*lab.simulator, 1};
+  cluster.start({r1});
+  ASSERT_TRUE(cluster.serves());
+  start_later_nodes(cluster);
+  ASSERT_EQ(cluster.apply(r1, {lab.simulator->options().changes->applied.front()}), "")
+      << cluster.log;
+  for (const PrincipalId node : {r1, r2, r3}) {
+    EXPECT_EQ(cluster.nodes.control(node).revisions()->reconciler().progress().revision->voters,
+              (PrincipalSet{r1, r2, r3}));
+  }
+}
+
 }  // namespace
 }  // namespace parley::whole_cluster
