@@ -213,15 +213,19 @@ first_past_violation() {
 # Clusters with a random past, and then the same seeds with each planted bug.
 # shellcheck disable=SC2154 # planted.sh sets planted_tree.
 campaign_past() {
-  local seeds=${PARLEY_SIMULATE_SEEDS:-2000} status=0 bug found
+  local seeds=${PARLEY_SIMULATE_SEEDS:-2000} status=0 bug found files
   configure_gcc
   compile build sim_node_test
   simulate_pasts 1 "$seeds" || return
   mkdir -p "$planted_tree"
   copy_for_planting
+  # With all patched files compiled alone from the start, their units are compiled only once.
+  mapfile -t files < <(for bug in "${past_bugs[@]}"; do
+    sed -n 's|^+++ b/||p' "tests/planted/$bug.patch"
+  done | LC_ALL=C sort -u)
   for bug in "${past_bugs[@]}"; do
     git apply "tests/planted/$bug.patch"
-    { configure_for_edits && compile build sim_node_test; } >build.log 2>&1 ||
+    { configure_gcc "${files[@]}" && compile build sim_node_test; } >build.log 2>&1 ||
       fail "$bug does not build; see $planted_tree/build.log"
     git reset -q --hard
     found=$(first_past_violation "$seeds")
