@@ -62,8 +62,8 @@ parley_add_library(parley_replay lab/replay PURE LIBRARIES parley_checkers parle
 parley_add_library(parley_lab lab PURE
   LIBRARIES parley_control parley_dapp parley_emitters parley_replay parley_store_suite)
 # These suites have their own numbers of members, seeds and steps, so each is compiled alone.
-foreach(suite authenticator backend branches component contention disseminator object program
-              rehearsal topology)
+foreach(suite authenticator backend branches component contention disseminator frontend object
+              program rehearsal topology)
   set_property(SOURCE lab/conformance/${suite}.cc PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
 endforeach()
 parley_optimize_folders("${PARLEY_LESS_OPTIMIZED}" lab/conformance lab/conformance/disk lab/matrix

@@ -2,6 +2,8 @@
 #include "apps/assembly/make_tables.h"
 
 #include <algorithm>
+#include "apps/assembly/plugin_uses.h"
+#include "core/api/topology.h"
 
 #include "apps/assembly/collect_stage.h"
 #include "apps/assembly/compression.h"
@@ -165,6 +167,8 @@ class TablesBuilder {
       }
     }
     for (const DAppEntry& dapp : tables_->deployment.dapps) add_dapp(dapp);
+    if (Status fits = check_frontend_plugins(tables_->deployment, *tables_->catalogue); !fits)
+      return fits.error();
     std::ranges::sort(tables_->instances, {}, &InstanceRoute::id);
     const auto twice = std::ranges::adjacent_find(tables_->instances, {}, &InstanceRoute::id);
     if (twice != tables_->instances.end()) {
@@ -219,8 +223,13 @@ class TablesBuilder {
       return missing(stage.collects ? "topology" : "disseminator", name, "[[dissemination]]");
     }
     const auto collector =
-        stage.collects ? collect_over(*catalogue.topology(name), stage.quorum) : nullptr;
-    return StageRoute{.factory = stage.collects ? collector.get() : catalogue.disseminator(name),
+        stage.collects
+            ? collect_over(*catalogue.factory<TopologyFactory>(PARLEY_KIND_TOPOLOGY, name),
+                           stage.quorum)
+            : nullptr;
+    return StageRoute{.factory = stage.collects ? collector.get()
+                                                : catalogue.factory<DisseminatorFactory>(
+                                                      PARLEY_KIND_DISSEMINATOR, name),
                       .config = stage.disseminator.config,
                       .escalate_after = stage.escalate_after,
                       .relays = (plugin->descriptor->guarantees & PARLEY_GUARANTEE_RELAYS) != 0,
@@ -371,7 +380,8 @@ class TablesBuilder {
       return topology.name == entry.topology;
     });
     if (entry.topology.empty() || found == all.end()) return TopologyUse{};
-    const TopologyFactory* factory = tables_->catalogue->topology(found->topology.name);
+    const auto* factory =
+        tables_->catalogue->factory<TopologyFactory>(PARLEY_KIND_TOPOLOGY, found->topology.name);
     if (factory == nullptr) return missing("topology", found->topology.name, user);
     TopologyUse use{.factory = factory,
                     .config = &found->topology.config,
@@ -395,7 +405,8 @@ class TablesBuilder {
     const std::string user = "[[program]] " + entry.name;
     const ProgramFactory* program = tables_->catalogue->program(entry.program.name);
     if (program == nullptr) return missing("program", entry.program.name, user);
-    const ComponentFactory* component = tables_->catalogue->component(entry.component.name);
+    const auto* component =
+        tables_->catalogue->factory<ComponentFactory>(PARLEY_KIND_COMPONENT, entry.component.name);
     if (component == nullptr && !entry.component.name.empty()) {
       return missing("component", entry.component.name, user);
     }

@@ -2,6 +2,8 @@
 #include "apps/assembly/plugin_uses.h"
 
 #include "apps/checkers/trace/config_codec.h"
+#include "apps/service/frontend/frontend_settings.h"
+#include "core/api/frontend.h"
 #include "core/kernel/open_membership.h"
 #include "core/kernel/program_lineage.h"
 
@@ -31,7 +33,24 @@ std::vector<UsedPlugin> used_plugins(const Deployment& deployment) {
     add(PARLEY_KIND_COMPONENT, program.component);
     add(PARLEY_KIND_STORE, program.store);
   }
+  for (const FrontendEntry& entry : frontends_of(deployment).entries)
+    add(PARLEY_KIND_FRONTEND, entry.plugin);
   return used;
+}
+
+Status check_frontend_plugins(const Deployment& deployment, const Catalogue& catalogue) {
+  for (const FrontendEntry& entry : frontends_of(deployment).entries) {
+    const auto* const factory =
+        catalogue.factory<FrontendFactory>(PARLEY_KIND_FRONTEND, entry.plugin.name);
+    const auto object = std::ranges::find(deployment.objects, entry.object, &ObjectEntry::name);
+    if (factory == nullptr || object == deployment.objects.end()) continue;
+    const std::string needed = factory->object_type();
+    if (needed.empty() || needed == object->object.name) continue;
+    return Error{ErrorCode::Configuration, entry.title() + ": expected an object of type " +
+                                               needed + ", found '" + object->name + "' of type " +
+                                               object->object.name};
+  }
+  return {};
 }
 
 std::string plugin_key(parley_kind kind, std::string_view name) {
@@ -55,7 +74,7 @@ std::map<InstanceId, std::string> builds_of_objects(const Deployment& deployment
 }
 
 void add_plugins(Catalogue& to, const Catalogue& from) {
-  for (std::uint32_t kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_COMPONENT; ++kind) {
+  for (std::uint32_t kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_FRONTEND; ++kind) {
     for (const Plugin* plugin : from.of_kind(static_cast<parley_kind>(kind))) to.add(*plugin);
   }
 }

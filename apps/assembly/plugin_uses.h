@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "core/base/result.h"
 #include "core/kernel/catalogue.h"
 #include "core/kernel/deployment.h"
 
@@ -20,6 +21,8 @@ struct UsedPlugin {
 };
 
 std::vector<UsedPlugin> used_plugins(const Deployment& deployment);
+/// Fails if a frontend would send the methods of one type of object to another.
+Status check_frontend_plugins(const Deployment& deployment, const Catalogue& catalogue);
 
 /// As in "object tally".
 std::string plugin_key(parley_kind kind, std::string_view name);

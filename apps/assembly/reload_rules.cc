@@ -444,6 +444,11 @@ std::vector<std::string> changed_tables(const Deployment& running, const Deploym
                     r.replies_bytes_max, r.serve, r.like_valkey, r.all_primaries, r.is_standalone,
                     r.io_threads);
   });
+  const FrontendSettings& was = frontends_of(running);
+  const FrontendSettings& now = frontends_of(next);
+  if (!std::ranges::equal(was.entries, now.entries, is_same_frontend) || was.listen != now.listen ||
+      was.announce != now.announce)
+    names.emplace_back("frontend");
   return names;
 }
 

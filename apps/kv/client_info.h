@@ -34,6 +34,7 @@ struct ClientInfo {
   bool is_read_only = false;
   // Of the socket.
   int descriptor = -1;
+  std::string local_address{};  ///< Empty: PortFacts::address.
   Duration age{};
   Duration idle{};
   std::size_t requests_bytes = 0;

@@ -35,6 +35,8 @@ class ClientLink : public CallBatcher::Caller {
   /// Closes the connection at once.
   virtual void disconnect() = 0;
   virtual ClientInfo info() const = 0;
+  /// Which of the node's Redis ports the client has connected to.
+  virtual std::string_view port_name() const { return {}; }
   /// The replies that the client has not read yet.
   virtual std::size_t unread_bytes() const = 0;
   /// A call is in progress, or replies wait to be sent.

@@ -13,7 +13,7 @@ std::string client_lines(const std::vector<ClientInfo>& clients, const PortFacts
     const std::pair<std::string_view, std::string> fields[] = {
         {"id", number(client.id)},
         {"addr", client.address},
-        {"laddr", facts.address},
+        {"laddr", client.local_address.empty() ? facts.address : client.local_address},
         {"fd", number(client.descriptor)},
         {"name", client.name},
         {"age", number(client.age / 1s)},

@@ -16,9 +16,6 @@ namespace {
 constexpr Duration listeners_health_interval = 100ms;
 constexpr Duration handover_poll_interval = 2ms;
 constexpr Duration streams_check_interval = 1s;
-/// The clients of a master that has crashed are reconnecting already, and ioredis closes for good
-/// if +switch-master arrives while it asks a Sentinel. After this time they have subscribed again.
-constexpr Duration switch_master_delay = 1s;
 /// The loop serves other clients and the links after this many deliveries.
 constexpr std::size_t deliveries_per_turn_max = 65'536;
 /// Of messages that wait for the disk or for their turn.
@@ -112,6 +109,11 @@ ClientInfo ClientServices::with_socket_info(ClientInfo info) {
   return connection == nullptr ? std::move(info) : connection->info();
 }
 
+ClusterView ClientServices::view_for(std::uint64_t client) {
+  const std::shared_ptr<ClientLink> connection = find(client);
+  return connection == nullptr ? cluster_view() : view_of_port(connection->port_name());
+}
+
 bool ClientServices::peer_has_closed(std::uint64_t client) {
   const std::shared_ptr<ClientLink> connection = find(client);
   return connection == nullptr || connection->peer_has_closed();
@@ -180,9 +182,7 @@ void ClientServices::watch_replica() {
   }
   if (std::exchange(checks_health_, true)) return;
   unready_since_.reset();
-  master_.reset();
-  const ClusterView view = cluster_view();
-  if (view.master() != nullptr) master_ = *view.master();
+  masters_.begin(cluster_view());
   health_timer_->start_after(listeners_health_interval);
 }
 
@@ -399,6 +399,8 @@ void ClientServices::deliver() {
     if (connection == nullptr) continue;
     bool overflows = false;
     for (const Subscriptions::Delivery& delivery : deliveries) {
+      const auto port = announced_to_.find(delivery.message->number);
+      if (port != announced_to_.end() && port->second != connection->port_name()) continue;
       overflows = connection->unread_bytes() > subscriber_bytes_max;
       if (overflows) break;
       connection->session().deliver(delivery);
@@ -409,6 +411,8 @@ void ClientServices::deliver() {
     on_subscriber_evicted(*connection, overflows);
     connection->disconnect();
   }
+  announced_to_.erase(announced_to_.begin(),
+                      announced_to_.upper_bound(taken.messages.back().number));
 }
 
 /// A subscriber that may miss a message is disconnected, so that it knows.
@@ -484,17 +488,15 @@ void ClientServices::find_expired_streams() {
 }
 
 void ClientServices::announce_master(const ClusterView& view, Duration now) {
-  const ClusterView::Node* const master = view.master();
-  if (master == nullptr) return;
-  const std::optional<ClusterView::Node> before = std::exchange(master_, *master);
-  if (before && before->name != master->name) {
-    switches_.push_back({now + switch_master_delay, subscriptions.audience(), *before, *master});
-  }
-  for (; !switches_.empty() && switches_.front().due <= now; switches_.pop_front()) {
-    const Switch& next = switches_.front();
-    for (const std::string& name : view.master_names()) {
-      for (const auto& [channel, message] : switch_announcements(name, next.from, next.to)) {
-        subscriptions.post(channel, message, next.audience);
+  const auto audience = [this] { return subscriptions.audience(); };
+  for (const MasterWatch::Switch& change : masters_.follow(view, now, audience)) {
+    std::set<std::string> ports;
+    for (const auto& [client, connection] : connections_) ports.emplace(connection->port_name());
+    for (const std::string& port : ports) {
+      for (const auto& [channel, message] : switch_announcements(view_of_port(port), change)) {
+        const std::uint64_t before = subscriptions.posted();
+        subscriptions.post(channel, message, change.audience);
+        if (subscriptions.posted() > before) announced_to_[subscriptions.posted()] = port;
       }
     }
     review_soon();

@@ -7,7 +7,6 @@
 // timers.
 #pragma once
 
-#include <deque>
 #include <map>
 #include <memory>
 
@@ -60,6 +59,7 @@ class ClientServices : public SessionHost {
   bool has_unread_requests(std::uint64_t client) override;
   Duration idle_time(std::uint64_t client) override;
   Duration silent_time(std::uint64_t client) override;
+  ClusterView view_for(std::uint64_t client) override;
   void watch_replica() override;
   void review_waiters() override;
   std::vector<ClientInfo> clients() override;
@@ -84,6 +84,7 @@ class ClientServices : public SessionHost {
   /// It must live as long as the service's driver runs tasks.
   ClientServices(ObjectService& service, PortFacts facts);
 
+  virtual ClusterView view_of_port(std::string_view /*port*/) { return cluster_view(); }
   virtual void observe_call(Duration /*took*/) {}
   virtual void log_warning(const std::string& /*text*/) {}
   virtual bool has_full_reply_buffers() { return false; }
@@ -96,14 +97,6 @@ class ClientServices : public SessionHost {
   std::map<std::uint64_t, std::shared_ptr<ClientLink>> connections_;
 
  private:
-  /// A change of master that is not announced yet.
-  struct Switch {
-    Duration due;
-    std::uint64_t audience;
-    ClusterView::Node from;
-    ClusterView::Node to;
-  };
-
   bool has_listeners() const {
     return !waiters.empty() || !subscriptions.empty() || !tracker.empty() || !named_clients.empty();
   }
@@ -147,8 +140,9 @@ class ClientServices : public SessionHost {
   std::uint64_t durable_ = 0;  ///< The latest message that may be delivered.
   Duration streams_checked_at_{};
   std::optional<Duration> unready_since_;
-  std::optional<ClusterView::Node> master_;  ///< As last seen.
-  std::deque<Switch> switches_;
+  MasterWatch masters_;
+  /// The port whose clients alone get an undelivered announcement, by the message's number.
+  std::map<std::uint64_t, std::string> announced_to_;
   std::optional<Duration> armed_for_;
   bool checks_health_ = false;
   bool has_recorded_waits_ = false;

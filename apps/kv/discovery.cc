@@ -15,6 +15,17 @@ const ClusterView::Node* ClusterView::master() const {
   return first == nodes.end() ? nullptr : &*first;
 }
 
+const ClusterView::Node& ClusterView::master_or_stand_in() const {
+  if (const Node* const serving = master()) return *serving;
+  const auto has_port = [](const Node& node) { return node.port != 0; };
+  const auto other = std::ranges::find_if(nodes, has_port);
+  return has_port(nodes[self]) || other == nodes.end() ? nodes[self] : *other;
+}
+
+std::size_t ClusterView::replicas_count() const {
+  return nodes.size() - (nodes.size() > 1 && nodes[self].port == 0 ? 2 : 1);
+}
+
 std::vector<std::string> ClusterView::master_names() const {
   // The name in Redis's sample configuration, and the default of many applications.
   constexpr const char* customary = "mymaster";
@@ -35,16 +46,48 @@ std::string ClusterView::id_of(const Node& node) const {
   return id;
 }
 
-std::vector<std::pair<std::string, std::string>> switch_announcements(const std::string& name,
-                                                                      const ClusterView::Node& from,
-                                                                      const ClusterView::Node& to) {
+void MasterWatch::begin(const ClusterView& view) {
+  master_.reset();
+  if (view.master() != nullptr) master_ = *view.master();
+}
+
+std::vector<MasterWatch::Switch> MasterWatch::follow(
+    const ClusterView& view, Duration now, const std::function<std::uint64_t()>& audience) {
+  // The clients of a master that has crashed are reconnecting already, and ioredis closes for good
+  // if +switch-master arrives while it asks a Sentinel. After this time they have subscribed again.
+  constexpr Duration delay = 1s;
+  std::vector<Switch> due;
+  const ClusterView::Node* const master = view.master();
+  if (master == nullptr) return due;
+  const std::optional<ClusterView::Node> before = std::exchange(master_, *master);
+  if (before && before->name != master->name)
+    switches_.push_back({now + delay, audience(), *before, *master});
+  for (; !switches_.empty() && switches_.front().due <= now; switches_.pop_front())
+    due.push_back(switches_.front());
+  return due;
+}
+
+std::vector<std::pair<std::string, std::string>> switch_announcements(
+    const ClusterView& view, const MasterWatch::Switch& change) {
+  const auto find = [&](const ClusterView::Node& node, const ClusterView::Node& otherwise) {
+    const auto found = std::ranges::find(view.nodes, node.name, &ClusterView::Node::name);
+    return found == view.nodes.end() ? otherwise : *found;
+  };
+  const ClusterView::Node from = find(change.from, change.from);
+  const ClusterView::Node to = find(change.to, view.master_or_stand_in());
   const std::string old_port = std::to_string(from.port);
   const std::string before = from.host + " " + old_port;
   const std::string after = to.host + " " + std::to_string(to.port);
-  // node-redis listens to the second channel and not to the first.
-  return {{"+switch-master", name + " " + before + " " + after},
-          {"+slave",
-           "slave " + from.host + ":" + old_port + " " + before + " @ " + name + " " + after}};
+  const std::string moved = " " + before + " " + after;
+  const std::string replica = "slave " + from.host + ":" + old_port + " " + before + " @ ";
+  std::vector<std::pair<std::string, std::string>> announcements;
+  for (const std::string& name : view.master_names()) {
+    announcements.emplace_back("+switch-master", name + moved);
+    // node-redis listens to this channel and not to the first.
+    announcements.emplace_back("+slave",
+                               std::string{replica}.append(name).append(" ").append(after));
+  }
+  return announcements;
 }
 
 /// Every node that is ready accepts writes, so to a client it is a master. Any other node answers

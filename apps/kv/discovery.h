@@ -6,6 +6,8 @@
 // names no master. Pure.
 #pragma once
 
+#include <deque>
+#include <functional>
 #include <optional>
 #include <string>
 #include <utility>
@@ -14,6 +16,7 @@
 #include <algorithm>
 #include "apps/kv/request_parser.h"
 #include "core/api/command.h"
+#include "core/base/duration.h"
 
 namespace parley::resp {
 
@@ -21,8 +24,8 @@ namespace parley::resp {
 struct ClusterView {
   struct Node {
     std::string name{};
-    std::string host{};  ///< As clients reach it.
-    std::uint16_t port = 0;
+    std::string host{};      ///< As clients reach it.
+    std::uint16_t port = 0;  ///< Only this node can have none.
     bool available = false;
   };
 
@@ -41,6 +44,9 @@ struct ClusterView {
   /// Where clients should go: to the leader, or else to the first available node. Null while this
   /// node is not ready.
   const Node* master() const;
+  /// While there is no master, a Sentinel reports this node as one that is down.
+  const Node& master_or_stand_in() const;
+  std::size_t replicas_count() const;
   /// The error for a command that covers all keys, if another primary answers for the same keys.
   std::optional<CommandReply> refusal_of_all_keys() const;
   /// The names under which SENTINEL knows the master.
@@ -49,10 +55,30 @@ struct ClusterView {
   std::string id_of(const Node& node) const;
 };
 
-/// The channels and messages with which a Sentinel announces that the master `name` has moved.
-std::vector<std::pair<std::string, std::string>> switch_announcements(const std::string& name,
-                                                                      const ClusterView::Node& from,
-                                                                      const ClusterView::Node& to);
+/// Finds the changes of master that a Sentinel has to announce.
+class MasterWatch {
+ public:
+  struct Switch {
+    Duration due;
+    std::uint64_t audience;  ///< Stands for the subscriptions that existed at the change.
+    ClusterView::Node from;
+    ClusterView::Node to;
+  };
+
+  /// To be called when the first client listens.
+  void begin(const ClusterView& view);
+  /// Returns the changes that are due now.
+  std::vector<Switch> follow(const ClusterView& view, Duration now,
+                             const std::function<std::uint64_t()>& audience);
+
+ private:
+  std::optional<ClusterView::Node> master_;  ///< As last seen.
+  std::deque<Switch> switches_;
+};
+
+/// The channels and messages that announce the change, with the addresses of `view`.
+std::vector<std::pair<std::string, std::string>> switch_announcements(
+    const ClusterView& view, const MasterWatch::Switch& change);
 
 /// Whether a SUBSCRIBE is one to a Sentinel. Its messages come from this node and not from the log,
 /// and its client needs them most while there is no quorum.
@@ -65,7 +91,9 @@ inline constexpr std::uint64_t cluster_slots_count = 16'384;
 std::uint64_t cluster_slot_of(std::string_view key);
 
 // Precondition: the words have the command's arity.
-CommandReply answer_sentinel(const ClusterView& view, const Words& words);
+/// `sentinels` has the addresses at which the nodes answer this command.
+CommandReply answer_sentinel(const ClusterView& view, const ClusterView& sentinels,
+                             const Words& words);
 CommandReply answer_cluster(const ClusterView& view, const Words& words);
 /// CLUSTER as a standalone server answers it.
 CommandReply answer_cluster_disabled(const Words& words, bool like_valkey);

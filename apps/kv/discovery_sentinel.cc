@@ -32,16 +32,15 @@ CommandReply sentinel_entry(const ClusterView& view, const ClusterView::Node& no
   return {std::move(map)};
 }
 
-/// A node that knows no master reports itself as one that is down.
-CommandReply sentinel_master(const ClusterView& view, const std::string& name) {
+CommandReply sentinel_master(const ClusterView& view, const ClusterView& sentinels,
+                             const std::string& name) {
   const ClusterView::Node* const master = view.master();
-  const std::string others = std::to_string(view.nodes.size() - 1);
-  return sentinel_entry(view, master == nullptr ? view.nodes[view.self] : *master, name,
+  return sentinel_entry(view, view.master_or_stand_in(), name,
                         master == nullptr ? "s_down,o_down,master,disconnected" : "master",
                         {{"role-reported", "master"},
                          {"config-epoch", std::to_string(view.term)},
-                         {"num-slaves", others},
-                         {"num-other-sentinels", others},
+                         {"num-slaves", std::to_string(view.replicas_count())},
+                         {"num-other-sentinels", std::to_string(sentinels.nodes.size() - 1)},
                          {"quorum", std::to_string(view.members_count / 2 + 1)}});
 }
 
@@ -49,7 +48,7 @@ CommandReply sentinel_replicas(const ClusterView& view) {
   const ClusterView::Node* const master = view.master();
   CommandReply::Array entries;
   for (const ClusterView::Node& node : view.nodes) {
-    if (master == nullptr || &node == master) continue;
+    if (master == nullptr || &node == master || node.port == 0) continue;
     entries.push_back(sentinel_entry(view, node, node.host + ":" + std::to_string(node.port),
                                      node.available ? "slave" : "s_down,slave,disconnected",
                                      {{"role-reported", "slave"},
@@ -73,14 +72,15 @@ CommandReply sentinel_peers(const ClusterView& view) {
 
 }  // namespace
 
-CommandReply answer_sentinel(const ClusterView& view, const Words& words) {
+CommandReply answer_sentinel(const ClusterView& view, const ClusterView& sentinels,
+                             const Words& words) {
   if (auto refusal = check_subcommand(words, sentinel_commands)) return *std::move(refusal);
   const auto is = [&](std::string_view name) { return equal_words(words[1], name); };
   const std::vector<std::string> names = view.master_names();
   if (is("MYID")) return bulk_reply(view.id_of(view.nodes[view.self]));
   if (is("MASTERS")) {
     CommandReply::Array masters;
-    for (const std::string& name : names) masters.push_back(sentinel_master(view, name));
+    for (const std::string& name : names) masters.push_back(sentinel_master(view, sentinels, name));
     return {std::move(masters)};
   }
   const bool is_known = std::ranges::count(names, words[2]) > 0;
@@ -94,8 +94,8 @@ CommandReply answer_sentinel(const ClusterView& view, const Words& words) {
     return failure("ERR No such master with that name: expected '" + view.deployment + "', found " +
                    quoted_word(words[2]));
   }
-  if (is("MASTER")) return sentinel_master(view, words[2]);
-  if (is("SENTINELS")) return sentinel_peers(view);
+  if (is("MASTER")) return sentinel_master(view, sentinels, words[2]);
+  if (is("SENTINELS")) return sentinel_peers(sentinels);
   if (!is("CKQUORUM")) return sentinel_replicas(view);
   if (!view.is_ready()) return failure("NOQUORUM " + view.unready_because);
   return {CommandReply::Status{"OK this node observes a working quorum"}};

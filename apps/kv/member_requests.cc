@@ -23,7 +23,7 @@ constexpr std::size_t step_frame_overhead_max = std::size_t{64} << 10;
 
 std::string port_address_of(const PrincipalEntry& node, const ClusterView& view) {
   const auto announced = std::ranges::find(view.nodes, node.name, &ClusterView::Node::name);
-  if (announced == view.nodes.end()) return node.resp;
+  if (announced == view.nodes.end()) return node.resp.empty() ? "its Redis port" : node.resp;
   return announced->host + ':' + std::to_string(announced->port);
 }
 
@@ -52,9 +52,10 @@ Delegates delegates_for(ObjectService& service, InstanceId object, const Cluster
   };
   const std::vector<PrincipalEntry>& principals = service.tables().deployment.principals;
   std::vector<const PrincipalEntry*> members;
-  for (const PrincipalEntry& node : principals) {
+  for (PrincipalId id{0}; id.value < principals.size(); ++id.value) {
+    const PrincipalEntry& node = principals[id.value];
     const bool is_member = node.name == leader || std::ranges::count(status.members, node.name) > 0;
-    if (is_member && !node.resp.empty() && &node != &principals.at(service.self().value))
+    if (is_member && id != service.self() && has_redis_port(service.tables().deployment, id))
       members.push_back(&node);
   }
   std::ranges::stable_sort(members, {}, rank);

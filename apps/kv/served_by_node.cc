@@ -46,7 +46,7 @@ std::string where_to_connect(const Deployment& deployment, const PrincipalSet& c
   std::size_t named = 0;
   callable.for_each([&](PrincipalId node) {
     const PrincipalEntry& principal = deployment.principals[node.value];
-    if (principal.resp.empty() || named++ >= other_nodes_named_max) return;
+    if (!has_redis_port(deployment, node) || named++ >= other_nodes_named_max) return;
     text.append(text.empty() ? "connect to " : ", ").append(principal.name);
   });
   return text.empty() ? "no node that does has a Redis port" : text;

@@ -162,7 +162,7 @@ ParsedCommand Session::classify(WordViews words) {
     // A transaction goes to one node only.
     if (facts.all_primaries && last_info_ != nullptr && last_info_->covers_all_keys &&
         !command.refusal && !transactions_.is_open())
-      command.refusal = host.cluster_view().refusal_of_all_keys();
+      command.refusal = host.view_for(id()).refusal_of_all_keys();
     if (last_info_ != nullptr && last_info_->blocks) command.blocking = blocking_form(words);
   }
   admission_.examine(command, words);

@@ -207,6 +207,8 @@ class SessionHost {
   /// To be called after a client has parked or has left `waiters`.
   virtual void review_waiters() {}
   virtual ClusterView cluster_view() { return {.nodes = {ClusterView::Node{}}}; }
+  /// With the addresses of the port that this client uses.
+  virtual ClusterView view_for(std::uint64_t /*client*/) { return cluster_view(); }
 
   virtual std::vector<ClientInfo> clients() { return {}; }
   virtual ClientInfo with_socket_info(ClientInfo info) { return info; }

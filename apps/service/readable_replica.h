@@ -20,6 +20,9 @@ struct ReadableReplica {
   std::uint64_t stamp_ms = 0;  ///< With its flags.
 };
 
+/// The result of the method on a clone of that replica, for an object without a DirectReader.
+std::optional<Bytes> read_on_replica(ObjectService& service, InstanceId object, ByteView method);
+
 class ReplicaFinder {
  public:
   explicit ReplicaFinder(ObjectService& service) : service_(service) {}

@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "apps/service/frontend/frontend_settings.h"
 #include "core/kernel/deployment.h"
 
 namespace parley {
@@ -45,13 +46,18 @@ inline const RespSettings& resp_of(const Deployment& deployment) {
   return deployment.resp == nullptr ? absent : *deployment.resp;
 }
 
+/// Whether clients have a port for the object itself.
+inline bool is_served_store(const Deployment& deployment, std::string_view object) {
+  return resp_of(deployment).object == object ||
+         std::ranges::count(frontends_of(deployment).entries, object, &FrontendEntry::object) > 0;
+}
+
 /// Whether calls from clients can reach the object, directly or as a part of a DApp.
 inline bool is_callable(const Deployment& deployment, const std::string& object) {
   const auto lists = [&](const std::vector<std::string>& names) {
     return std::ranges::find(names, object) != names.end();
   };
-  const RespSettings& resp = resp_of(deployment);
-  return resp.object == object || lists(resp.serve) ||
+  return is_served_store(deployment, object) || lists(resp_of(deployment).serve) ||
          std::ranges::any_of(deployment.dapps, [&](const DAppEntry& dapp) {
            return std::ranges::any_of(dapp.parts, lists, &DAppEntry::Part::objects);
          });

@@ -25,6 +25,7 @@ enum parley_kind : std::uint32_t {
   PARLEY_KIND_PROGRAM = 6,
   PARLEY_KIND_OBJECT = 7,
   PARLEY_KIND_COMPONENT = 8,
+  PARLEY_KIND_FRONTEND = 9,
 };
 
 enum parley_maturity : std::uint32_t {

@@ -6,7 +6,7 @@ cmake_minimum_required(VERSION 3.25)
 include(${CMAKE_CURRENT_LIST_DIR}/header_tokens.cmake)
 
 # In the order of parley_kind.
-set(kinds authenticator disseminator topology backend store program object component)
+set(kinds authenticator disseminator topology backend store program object component frontend)
 
 # The interface of each kind, its optional extensions, and the formats that it shares with the
 # host. A name stands for core/api/NAME.h, and kit/FAMILY for the headers in plugins/kit/FAMILY.
@@ -22,6 +22,7 @@ set(object_headers object command configuration managed_object oracle presence r
     convertible_object preparing_object event_source reply_syntax kit/object partitioned_object
     roster valkey_compatibility versioned_object)
 set(component_headers component hierarchy integer_set)
+set(frontend_headers frontend command kit/frontend)
 
 file(GLOB_RECURSE headers RELATIVE ${ROOT}
   ${ROOT}/core/base/*.h ${ROOT}/core/api/*.h ${ROOT}/plugins/kit/*.h)

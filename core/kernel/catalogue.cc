@@ -6,9 +6,8 @@
 namespace parley {
 namespace {
 
-constexpr std::array<const char*, 9> kind_names = {"",         "authenticator", "disseminator",
-                                                   "topology", "backend",       "store",
-                                                   "program",  "object",        "component"};
+constexpr std::array kind_names{"",      "authenticator", "disseminator", "topology",  "backend",
+                                "store", "program",       "object",       "component", "frontend"};
 
 }  // namespace
 
@@ -41,20 +40,8 @@ std::vector<const Plugin*> Catalogue::of_kind(parley_kind kind) const {
   return list;
 }
 
-template <class Factory>
-const Factory* Catalogue::factory(parley_kind kind, std::string_view name) const {
-  const Plugin* plugin = find(kind, name);
-  return plugin == nullptr ? nullptr : static_cast<const Factory*>(plugin->factory.get());
-}
-
 const AuthenticatorFactory* Catalogue::authenticator(std::string_view name) const {
   return factory<AuthenticatorFactory>(PARLEY_KIND_AUTHENTICATOR, name);
-}
-const DisseminatorFactory* Catalogue::disseminator(std::string_view name) const {
-  return factory<DisseminatorFactory>(PARLEY_KIND_DISSEMINATOR, name);
-}
-const TopologyFactory* Catalogue::topology(std::string_view name) const {
-  return factory<TopologyFactory>(PARLEY_KIND_TOPOLOGY, name);
 }
 const BackendFactory* Catalogue::backend(std::string_view name) const {
   return factory<BackendFactory>(PARLEY_KIND_BACKEND, name);
@@ -67,9 +54,6 @@ const ProgramFactory* Catalogue::program(std::string_view name) const {
 }
 const ObjectFactory* Catalogue::object(std::string_view name) const {
   return factory<ObjectFactory>(PARLEY_KIND_OBJECT, name);
-}
-const ComponentFactory* Catalogue::component(std::string_view name) const {
-  return factory<ComponentFactory>(PARLEY_KIND_COMPONENT, name);
 }
 
 }  // namespace parley

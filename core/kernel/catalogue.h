@@ -21,8 +21,6 @@
 
 namespace parley {
 
-class TopologyFactory;
-
 /// The name of a kind as it stands in TOML, folders and messages.
 const char* kind_name(parley_kind kind);
 /// The kind of that name; 0 when there is none.
@@ -47,19 +45,18 @@ class Catalogue {
   std::vector<const Plugin*> of_kind(parley_kind kind) const;
 
   /// The factory of that name; null when there is none.
+  template <class Factory>
+  const Factory* factory(parley_kind kind, std::string_view name) const {
+    const Plugin* plugin = find(kind, name);
+    return plugin == nullptr ? nullptr : static_cast<const Factory*>(plugin->factory.get());
+  }
   const AuthenticatorFactory* authenticator(std::string_view name) const;
-  const DisseminatorFactory* disseminator(std::string_view name) const;
-  const TopologyFactory* topology(std::string_view name) const;
   const BackendFactory* backend(std::string_view name) const;
   const StoreFactory* store(std::string_view name) const;
   const ProgramFactory* program(std::string_view name) const;
   const ObjectFactory* object(std::string_view name) const;
-  const ComponentFactory* component(std::string_view name) const;
 
  private:
-  template <class Factory>
-  const Factory* factory(parley_kind kind, std::string_view name) const;
-
   std::map<std::pair<parley_kind, std::string>, Plugin> plugins_;
 };
 

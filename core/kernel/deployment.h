@@ -290,6 +290,7 @@ struct Deployment {
     return found;
   }
   std::shared_ptr<const struct BackupSettings> backup{};  ///< Likewise.
+  std::shared_ptr<const struct FrontendSettings> frontends{};
   bool spread_leaders = true;
   /// Who must have answered before empty nodes found a cluster (docs/operating/histories.md).
   enum class FoundingRule : std::uint8_t { Majority, All, Never } founding = FoundingRule::Majority;

@@ -105,7 +105,7 @@ std::optional<RefusalGrounds> judge(const PluginFacts& facts) {
   }
   if (*kind_name(static_cast<parley_kind>(facts.kind)) == '\0') {
     return RefusalGrounds{RefusalReason::KindUnknown,
-                          "a kind from 1 (authenticator) to 8 (component)", kind_words(facts.kind),
+                          "a kind from 1 (authenticator) to 9 (frontend)", kind_words(facts.kind),
                           "correct the kind in its PluginDescription"};
   }
   if (const std::string digest = parley_api_digest_of(facts.kind); facts.api_digest != digest) {

@@ -46,8 +46,6 @@ class RoleMachine final : public Machine {
   const RoleShape& shape() const { return tables_->shape; }
   /// How many records are KNOWN.
   std::size_t known_count() const { return known_.size(); }
-  /// For how many records signatures are kept.
-  std::size_t endorsed_count() const { return endorsements_.size(); }
   const Endorsements& endorsements() const { return endorsements_; }
   /// The serial number of the newest match, to which recent_firings refers.
   std::uint64_t matches_created() const { return known_.created(); }

@@ -66,7 +66,7 @@ void print_configuration() {
   fmt::print("  machine     {}, {} threads\n", processor(), std::thread::hardware_concurrency());
   fmt::print("  data        {}\n", build_root() + "/bench-data");
   fmt::print("  plugins     each with its default configuration:\n");
-  for (std::uint32_t kind = 1; kind <= PARLEY_KIND_COMPONENT; ++kind) {
+  for (std::uint32_t kind = 1; kind <= PARLEY_KIND_FRONTEND; ++kind) {
     for (const Plugin* plugin : catalogue().of_kind(static_cast<parley_kind>(kind))) {
       fmt::print("              {} {} {}\n", kind_name(plugin->descriptor->kind),
                  plugin->descriptor->name, plugin->descriptor->version);

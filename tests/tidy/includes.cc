@@ -87,7 +87,8 @@ const std::vector<Room>& rooms() {
       {"apps/lab",
        {"core/api", "core/kernel", "core/objects", "core/pool", "core/text", "oracle/hierarchy",
         "apps/lang", "apps/assembly", "apps/checkers", "apps/lang/dapp", "apps/checkers/trace",
-        "apps/service", "apps/kv", "apps/service/handover", "apps/control"}},
+        "apps/service", "apps/kv", "apps/service/handover", "apps/control",
+        "plugins/kit/frontend"}},
       {"apps/host/os", {"core/text"}},
       {"apps/host/http", {"apps/host/os"}},
       {"apps/host/tls", {"core/kernel", "core/text", "apps/host/os", "apps/host/deployment"}},
@@ -123,12 +124,13 @@ const std::vector<Room>& rooms() {
        {"core", "plugins/kit", "oracle/hierarchy", "apps/assembly", "apps/checkers/trace",
         "apps/service", "apps/control", "apps/host"}},
       {"apps/host/redis", {"core", "apps/service", "apps/control", "apps/kv", "apps/host"}},
+      {"apps/host/frontend", {"core", "apps/service", "apps/kv", "apps/host", "apps/host/redis"}},
       {"apps/kv", {"core/api", "core/kernel", "core/objects", "apps/service"}},
       {"apps/host/revision",
        {"core", "apps/assembly", "apps/service", "apps/control", "apps/host"}},
       {"apps/host/startup",
        {"core", "apps/control", "apps/assembly", "apps/service", "apps/host", "apps/kv",
-        "apps/host/redis", "apps/checkers"}},
+        "apps/host/redis", "apps/host/frontend", "apps/checkers"}},
       {"apps/libraries/parley", {}},
       {"apps/libraries/client", {"apps/libraries/parley"}},
       {"apps/libraries/node",
@@ -146,7 +148,7 @@ const std::vector<Room>& rooms() {
 bool covers(std::string_view folder, std::string_view target) {
   for (const std::string_view layer :
        {"apps/lang/prover", "apps/lang/dapp", "apps/lang/module", "apps/service/handover",
-        "apps/host/redis", "apps/host/startup"}) {
+        "apps/host/redis", "apps/host/frontend", "apps/host/startup"}) {
     if (within(target, layer) && folder == layer.substr(0, layer.rfind('/'))) return false;
   }
   return within(target, folder);

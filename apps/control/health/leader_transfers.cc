@@ -89,8 +89,8 @@ void LeaderTransfers::spread() {
     const bool keeps_leader =
         health != nullptr && health->view().replica && health->view().replica->heartbeat > 0s;
     if (!keeps_leader || masters_another_object(tables, route.id)) continue;
-    // Redis clients follow the leader of the store, so it moves last.
-    const bool is_store = route.name == resp_of(tables.deployment).object;
+    // Clients follow the leader of their store, so it moves last.
+    const bool is_store = is_served_store(tables.deployment, route.name);
     placements.insert(is_store ? placements.begin() : placements.end(), placement_of(route.id));
   }
   const auto move = spreader_.next_move(objects_.driver().now(), placements);

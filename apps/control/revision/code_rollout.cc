@@ -6,6 +6,7 @@
 
 #include "apps/assembly/plugin_uses.h"
 #include "apps/control/revision/library_pins.h"
+#include "apps/service/frontend/frontend_settings.h"
 
 namespace parley::revision {
 namespace {
@@ -44,6 +45,24 @@ void use_earlier_program(const ProgramEntry& was, const Deployment& deployment, 
   std::ranges::copy_if(was.feeds, std::back_inserter(now.feeds), has_target);
 }
 
+/// Gives each port the settings that the earlier build of its plugin has declared.
+void use_earlier_frontends(const Deployment& earlier, Deployment& deployment) {
+  const auto settings = std::make_shared<FrontendSettings>(frontends_of(deployment));
+  for (FrontendEntry& entry : settings->entries) {
+    for (const FrontendEntry& was : frontends_of(earlier).entries) {
+      if (was.plugin.name != entry.plugin.name) continue;
+      std::map values = entry.plugin.config.values();
+      for (const auto& [key, value] : was.plugin.config.values()) {
+        const auto now = values.find(key);
+        if (was.name == entry.name || now == values.end() || now->second.index() != value.index())
+          values[key] = value;
+      }
+      entry.plugin.config = Config{std::move(values)};
+    }
+  }
+  deployment.frontends = settings;
+}
+
 }  // namespace
 
 void RolloutPlanner::add_object(InstanceId instance, std::string text) {
@@ -73,7 +92,8 @@ void RolloutPlanner::add_plugin(parley_kind kind, const std::string& name) {
 
 void RolloutPlanner::add_shared_plugins() {
   for (const UsedPlugin& each : used_plugins(wanted_.deployment)) {
-    if (each.kind == PARLEY_KIND_AUTHENTICATOR || each.kind == PARLEY_KIND_STORE)
+    if (each.kind == PARLEY_KIND_AUTHENTICATOR || each.kind == PARLEY_KIND_STORE ||
+        each.kind == PARLEY_KIND_FRONTEND)
       add_plugin(each.kind, each.use->name);
   }
   for (const DisseminationRule& rule : wanted_.deployment.dissemination) {
@@ -233,6 +253,7 @@ std::shared_ptr<const Catalogue> use_earlier_code(const Revision& revision, cons
     // Two builds may declare different settings.
     if (each.kind == PARLEY_KIND_DISSEMINATOR || each.kind == PARLEY_KIND_TOPOLOGY)
       deployment.dissemination = earlier.deployment.dissemination;
+    if (each.kind == PARLEY_KIND_FRONTEND) use_earlier_frontends(earlier.deployment, deployment);
   }
   add_plugins(*catalogue, latest);
   add_plugins(*catalogue, *earlier.catalogue);

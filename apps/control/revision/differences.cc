@@ -192,6 +192,11 @@ std::vector<std::string> lost_protections(const Contents& running, const Content
   if (!resp_of(running.deployment).auth_file.empty() &&
       resp_of(wanted.deployment).auth_file.empty())
     lost.emplace_back("clients no longer need the password");
+  for (const FrontendEntry& was : frontends_of(running.deployment).entries) {
+    const FrontendEntry* const now = find_frontend(wanted.deployment, was.name);
+    if (now != nullptr && !was.tls.client_ca.empty() && now->tls.client_ca.empty())
+      lost.push_back("clients of the port " + was.name + " no longer need a certificate");
+  }
   return lost;
 }
 

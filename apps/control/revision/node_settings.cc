@@ -17,6 +17,7 @@ constexpr auto setting_scopes = std::to_array<std::pair<std::string_view, Settin
     {"authentication", SettingScope::Rule},
     {"non_repudiation", SettingScope::Rule},
     {"dissemination", SettingScope::Rule},
+    {"frontend", SettingScope::Reference},
     {"resp.object", SettingScope::Reference},
     {"resp.serve", SettingScope::Reference},
     {"backup.objects", SettingScope::Reference},
@@ -99,6 +100,11 @@ std::vector<SettingValues> settings_to_try(SettingValues own, const SettingValue
   // A node may get its port in the change that ends its time as a Byzantine replica.
   yield([&](const std::string& key) {
     return key.starts_with("principals.") && key.ends_with(".resp") && !applied.contains(key);
+  });
+  // These keys name frontends, which the node may have yielded.
+  yield([](const std::string& key) {
+    return key.starts_with("principals.") &&
+           (key.ends_with(".listen") || key.ends_with(".announce"));
   });
   return attempts;
 }

@@ -230,7 +230,7 @@ class Planner {
     if (found.definition.empty()) return reconfigure(*before, object);
     const bool may_start_empty = is_listed(request_.deletes, object.name) &&
                                  (!obstacle.empty() || before->object.name != object.object.name) &&
-                                 resp_of(running_.deployment).object != object.name;
+                                 !is_served_store(running_.deployment, object.name);
     if (may_start_empty || is_only_a_master(before->instance)) return start_object(object);
     if (obstacle.empty()) return hand_over(was, now, found);
     keep(before->instance);

@@ -91,7 +91,7 @@ std::vector<RouteStage> stages_of(const Tables& tables, const DisseminationRoute
     stages.push_back({.escalate_after = duration_text(stage.escalate_after)});
     if (stage.owned_factory != nullptr) stages.back().disseminator = "collect";
     for (const Plugin* plugin : tables.catalogue->of_kind(PARLEY_KIND_DISSEMINATOR)) {
-      if (tables.catalogue->disseminator(plugin->descriptor->name) != stage.factory) continue;
+      if (plugin->factory.get() != stage.factory) continue;
       stages.back().disseminator = plugin->descriptor->name;
     }
   }
@@ -164,7 +164,7 @@ std::vector<Route> describe_routes(const Tables& tables, const PrincipalSet& sho
 
 std::vector<LoadedPlugin> describe_plugins(const Catalogue& catalogue) {
   std::vector<LoadedPlugin> plugins;
-  for (std::uint32_t kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_COMPONENT; ++kind) {
+  for (std::uint32_t kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_FRONTEND; ++kind) {
     for (const Plugin* plugin : catalogue.of_kind(static_cast<parley_kind>(kind))) {
       const parley_plugin& descriptor = *plugin->descriptor;
       plugins.push_back(

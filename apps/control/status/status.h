@@ -178,7 +178,7 @@ struct NodeReport {
   bool revision_refused = false;  ///< The node cannot run that revision.
   std::vector<PeerLink> links{};  ///< To the peers that the node pings.
   std::vector<BackupAge> backups{};
-  std::map<std::string, std::int64_t> certificate_seconds_left{};  ///< By "link" and "Redis".
+  std::map<std::string, std::int64_t> certificate_seconds_left{};  ///< By certificate.
   std::map<std::string, std::uint64_t> commands{};  ///< By name, since the node started.
   std::map<std::string, std::uint64_t> errors{};    ///< By the code of the reply.
   bool refused_for_memory = false;  ///< A client's write got -OOM within the last minute.
@@ -192,7 +192,7 @@ struct NodeReport {
   std::vector<std::string> absent_founders{};  ///< The store is provisional until they have joined.
   bool founds_by_majority =
       false;  ///< Its file lets empty nodes found a store without a silent one.
-  /// "link" or "Redis", if the files of that certificate have changed and cannot be used.
+  /// The certificates, such as "link" or "Redis", whose files have changed and cannot be used.
   std::vector<std::string> refused_certificates{};
   std::uint64_t pause_ms_left = 0;  ///< Of a CLIENT PAUSE; 0: none is in force.
   bool pause_holds_reads = false;

@@ -67,7 +67,7 @@ class LocalArchive final : public DeploymentArchive {
     for (const parley_kind kind :
          {PARLEY_KIND_AUTHENTICATOR, PARLEY_KIND_DISSEMINATOR, PARLEY_KIND_TOPOLOGY,
           PARLEY_KIND_BACKEND, PARLEY_KIND_STORE, PARLEY_KIND_PROGRAM, PARLEY_KIND_OBJECT,
-          PARLEY_KIND_COMPONENT}) {
+          PARLEY_KIND_COMPONENT, PARLEY_KIND_FRONTEND}) {
       for (const Plugin* plugin : tables.catalogue->of_kind(kind)) add_users_plugin(paths, *plugin);
     }
     const std::lock_guard lock{mutex_};

@@ -38,7 +38,7 @@ std::string machine_of(const PrincipalEntry& principal) {
 
 }  // namespace
 
-void AddressBook::add(const PrincipalEntry& principal, TableReader& table) {
+void AddressBook::add(const PrincipalEntry& principal, PrincipalId id, TableReader& table) {
   const std::string machine = machine_of(principal);
   const auto add_key = [&](const std::string& key, const std::string& address, bool is_bound) {
     const TomlEntry* entry = table.entry(key);
@@ -52,6 +52,13 @@ void AddressBook::add(const PrincipalEntry& principal, TableReader& table) {
   add_key("listen", principal.listen, true);
   add_key("metrics", principal.metrics, true);
   add_key("resp", principal.resp, true);
+  for (const PortAddressUse& use : reading_.port_addresses) {
+    if (use.node != id) continue;
+    const std::string owner =
+        principal.name + (use.is_announced ? ".announce." : ".listen.") + use.port;
+    const Listener listener{canonical_host(use.address), owner, use.place};
+    claim(use.is_announced ? "advertised " + listener.host : machine, use.address, listener);
+  }
 }
 
 bool AddressBook::claim(const std::string& scope, const std::string& address,

@@ -18,7 +18,7 @@ class AddressBook {
   explicit AddressBook(Reading& reading) : reading_(reading) {}
 
   /// Records the principal's addresses, and reports those that conflict with earlier ones.
-  void add(const PrincipalEntry& principal, TableReader& table);
+  void add(const PrincipalEntry& principal, PrincipalId id, TableReader& table);
 
  private:
   struct Listener {

@@ -118,7 +118,7 @@ void check_byzantine_objects(Reading& reading) {
     if (resp_of(deployment).object != object.name) continue;
     object.membership.members.for_each([&](PrincipalId member) {
       const PrincipalEntry& principal = deployment.principals[member.value];
-      if (principal.resp.empty()) return;
+      if (!has_redis_port(deployment, member)) return;
       const Names::Known* known = reading.names.find(principal.name);
       reading.diagnostics
           .error(codes::bad_byzantine, known == nullptr ? place : known->place,
@@ -126,7 +126,8 @@ void check_byzantine_objects(Reading& reading) {
                      "' has a Redis port, but is a replica of object '" + object.name +
                      "', whose backend is Byzantine")
           .note("a faulty replica could give its Redis clients any answer")
-          .suggest("move the `resp` key to one of the object's `clients`");
+          .suggest(std::string{principal.resp.empty() ? "move that port" : "move the `resp` key"} +
+                   " to one of the object's `clients`");
     });
   }
 }

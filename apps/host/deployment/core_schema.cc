@@ -38,12 +38,15 @@ constexpr parley_field plugins_fields[] = {
 
 constexpr parley_field principal_fields[] = {
     {"address", type_address, 1, nullptr, 0, 0, "host:port at which other nodes reach this node."},
-    {"listen", type_address, 0, "", 0, 0,
-     "host:port on which the node listens for other nodes; the default is `address`."},
+    {"listen", type_listen, 0, "", 0, 0,
+     "host:port on which the node listens for other nodes; the default is `address`. As a table, "
+     "it has that address under `link`, and a host:port or unix:PATH for each [[frontend]]."},
     {"metrics", type_address, 0, "", 0, 0,
      "host:port of the node's HTTP listener; omit it to disable the listener."},
     {"resp", type_address, 0, "", 0, 0,
      "host:port of the node's Redis port; omit it to disable the port."},
+    {"announce", type_addresses, 0, "", 0, 0,
+     "For `resp` or a [[frontend]], the host:port that clients are told to use, as behind NAT."},
 };
 
 constexpr parley_field link_fields[] = {
@@ -351,6 +354,27 @@ constexpr parley_field resp_fields[] = {
      "does; 0 derives it from the cores."},
 };
 
+constexpr parley_field frontend_fields[] = {
+    {"type", type_name, 1, nullptr, 0, 0,
+     "`redis` for a further port of [resp], `sentinel`, or the name of a frontend plugin."},
+    {"name", type_name, 0, "", 0, 0,
+     "The port's key in `listen` and `announce` of each principal; the default is the type."},
+    {"object", type_name, 0, "", 0, 0, "For a plugin: the object that it calls."},
+    {"redis_port", type_name, 0, "resp", 0, 0,
+     "For `sentinel`: the Redis port whose addresses it gives to clients."},
+    {"auth_file", PARLEY_FIELD_STRING, 0, "", 0, 0,
+     "For `sentinel`: file with a password of its own; omit it to leave the port open."},
+    {"tls_certificate_file", type_path, 0, "", 0, 0,
+     "Certificate chain (PEM); if set, clients must use TLS."},
+    {"tls_key_file", PARLEY_FIELD_STRING, 0, "", 0, 0, "Private key of the certificate (PEM)."},
+    {"tls_client_ca_file", type_path, 0, "", 0, 0,
+     "CAs (PEM); if set, each client needs a certificate that one of them has issued."},
+    {"clients_max", PARLEY_FIELD_INT, 0, "10000", 1, 1'000'000,
+     "For `sentinel` or a plugin: maximum number of connections per node."},
+    {"request_timeout", PARLEY_FIELD_DURATION, 0, "5s", millisecond, hour,
+     "For a plugin: every call ends within this time, even if its outcome is unknown."},
+};
+
 constexpr CoreTable all_tables[] = {
     {"deployment", TableForm::Table, true, deployment_fields,
      "The name of the cluster, and where its nodes keep their data."},
@@ -391,6 +415,8 @@ constexpr CoreTable all_tables[] = {
     {"backup", TableForm::Table, false, backup_fields, "Continuous backup."},
     {"resp", TableForm::Table, false, resp_fields,
      "The Redis port, which needs `object` or `serve`. RESP is the protocol of Redis."},
+    {"frontend", TableForm::Array, false, frontend_fields,
+     "A further client port. A node has it if its `listen` gives it an address."},
     {"topology", TableForm::Array, false, topology_fields, "How values travel in a hierarchy."},
     {"oracle", TableForm::Table, false, oracle_fields,
      "The Oracle, which is the service that tracks the members of hierarchies."},

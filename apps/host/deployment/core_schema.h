@@ -33,6 +33,8 @@ inline constexpr auto type_constants =
 inline constexpr auto type_references =
     static_cast<parley_field_type>(114);  ///< A choice, or a table of references_fields.
 inline constexpr auto type_collect = static_cast<parley_field_type>(115);  ///< See collect_fields.
+inline constexpr auto type_addresses = static_cast<parley_field_type>(116);  ///< By port.
+inline constexpr auto type_listen = static_cast<parley_field_type>(117);  ///< Those, or just one.
 
 enum class TableForm : std::uint8_t {
   Table,        ///< [name]

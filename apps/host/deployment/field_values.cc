@@ -146,7 +146,8 @@ std::optional<ConfigValue> decode_text(Reading& reading, const parley_field& fie
     return std::nullopt;
   }
   if (field.type == schema::type_name) check_name(reading, field.name, value.text, value.span);
-  if (field.type == schema::type_address) return decode_address(reading, field, value);
+  if (field.type == schema::type_address || field.type == schema::type_listen)
+    return decode_address(reading, field, value);
   if (value.text.find('\0') != std::string::npos) {
     report_type(reading, field.name, "text without a zero byte", value);
     return std::nullopt;

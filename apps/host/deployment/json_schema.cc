@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/deployment/json_schema.h"
 
+#include <algorithm>
+
 #include "apps/host/deployment/core_schema.h"
 #include "apps/text/json_writer.h"
 
@@ -14,6 +16,7 @@ constexpr parley_kind kinds_in_files[] = {
     PARLEY_KIND_OBJECT,        PARLEY_KIND_COMPONENT,    PARLEY_KIND_TOPOLOGY};
 
 constexpr std::string_view name_pattern = "^[A-Za-z0-9_][A-Za-z0-9_-]{0,62}$";
+constexpr std::string_view address_pattern = "^.+:[0-9]+$|[$][{].+[}]";
 
 class SchemaWriter {
  public:
@@ -54,7 +57,7 @@ class SchemaWriter {
       case schema::TableForm::Array:
         json_.key("type").text("array");
         json_.key("items").begin_object();
-        write_object(table.fields, nullptr);
+        write_object(fields_of(table), nullptr);
         json_.end_object();
         break;
       case schema::TableForm::NamedTables:
@@ -69,6 +72,36 @@ class SchemaWriter {
         break;
     }
     json_.end_object();
+  }
+
+  /// A [[frontend]] has the keys of its plugin beside its own.
+  std::vector<parley_field> fields_of(const schema::CoreTable& table) const {
+    std::vector<parley_field> fields(table.fields.begin(), table.fields.end());
+    if (table.name != kind_name(PARLEY_KIND_FRONTEND)) return fields;
+    for (const PluginSchema* plugin : plugins_.of_kind(PARLEY_KIND_FRONTEND)) {
+      for (parley_field field : plugin->fields) {
+        const auto has_name = [&](const parley_field& other) {
+          return std::string_view{other.name} == field.name;
+        };
+        field.required = 0;
+        if (std::ranges::none_of(fields, has_name)) fields.push_back(field);
+      }
+    }
+    return fields;
+  }
+
+  void write_addresses() {
+    begin_named();
+    write_pattern("^.+:[0-9]+$|^unix:.+|[$][{].+[}]");
+    end_named();
+  }
+
+  void write_listen() {
+    json_.key("anyOf").begin_array().begin_object();
+    write_pattern(address_pattern);
+    json_.end_object().begin_object();
+    write_addresses();
+    json_.end_object().end_array();
   }
 
   void begin_named() {
@@ -134,7 +167,9 @@ class SchemaWriter {
     if (field.type == schema::type_drift)
       return write_pattern("^[0-9]+([.][0-9]+)? ?[Pp][Pp][Mm]$");
     if (field.type == schema::type_name) return write_pattern(name_pattern);
-    if (field.type == schema::type_address) return write_pattern("^.+:[0-9]+$|[$][{].+[}]");
+    if (field.type == schema::type_address) return write_pattern(address_pattern);
+    if (field.type == schema::type_addresses) return write_addresses();
+    if (field.type == schema::type_listen) return write_listen();
     if (field.type == schema::type_pair) return write_pattern("^.+<->.+$");
     if (field.type == schema::type_groups) return write_names();
     if (field.type == schema::type_choice) return write_choice(field.name);

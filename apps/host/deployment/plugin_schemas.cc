@@ -11,7 +11,7 @@ namespace {
 void refuse_by_file_name(PluginSchemas& schemas, const PluginFile& file) {
   const std::string stem = file.path.stem();
   const std::string reason = PluginRefusal{file.path, *file.refusal}.message();
-  for (std::uint32_t kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_COMPONENT; ++kind) {
+  for (std::uint32_t kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_FRONTEND; ++kind) {
     schemas.refuse(parley_kind{kind}, stem, reason);
     if (stem.starts_with("lib")) schemas.refuse(parley_kind{kind}, stem.substr(3), reason);
   }
@@ -69,8 +69,7 @@ std::vector<const PluginSchema*> PluginSchemas::of_kind(parley_kind kind) const 
 
 PluginSchemas schemas_of(const Catalogue& catalogue) {
   PluginSchemas schemas;
-  for (std::uint32_t number = PARLEY_KIND_AUTHENTICATOR; number <= PARLEY_KIND_COMPONENT;
-       ++number) {
+  for (std::uint32_t number = PARLEY_KIND_AUTHENTICATOR; number <= PARLEY_KIND_FRONTEND; ++number) {
     const auto kind = static_cast<parley_kind>(number);
     for (const Plugin* plugin : catalogue.of_kind(kind)) {
       const parley_plugin& descriptor = *plugin->descriptor;

@@ -23,6 +23,7 @@ const PluginSchema* find_plugin(Reading& reading, parley_kind kind, const std::s
     error.suggest(
         "an ADO runs from its source with type = { source = \"FILE.ado\", ado = \"NAME\" }");
   }
+  if (kind == PARLEY_KIND_FRONTEND) error.note("the types redis and sentinel need no plugin");
   if (kind == PARLEY_KIND_BACKEND && name.ends_with(".mommie")) {
     error.suggest("a protocol runs from its source with backend = { source = \"FILE.mommie\" }");
   } else {
@@ -54,19 +55,20 @@ Config read_config(TableReader& reader, const PluginSchema& plugin, SourceSpan u
 
 }  // namespace
 
-std::optional<PluginUse> read_plugin_keys(TableReader& reader, parley_kind kind) {
+std::optional<PluginUse> read_plugin_keys(TableReader& reader, parley_kind kind,
+                                          std::string_view key) {
   Reading& reading = reader.reading();
-  const TomlEntry* use = reader.entry("use");
+  const TomlEntry* use = reader.entry(key);
   if (use == nullptr) {
     reading.rules_doubtful = true;  // The missing key is reported by finish().
     return std::nullopt;
   }
   if (use->value.kind != TomlValue::Kind::String) {
-    report_type(reading, "use", "the name of a plugin", use->value);
+    report_type(reading, key, "the name of a plugin", use->value);
     reading.rules_doubtful = true;
     return std::nullopt;
   }
-  reader.record("use", use);
+  reader.record(key, use);
   const PluginSchema* plugin = find_plugin(reading, kind, use->value.text, use->value.span);
   if (plugin == nullptr) return std::nullopt;
   return PluginUse{plugin->name, read_config(reader, *plugin, use->value.span)};

@@ -9,6 +9,7 @@
 #include "apps/host/deployment/address.h"
 #include "apps/host/deployment/address_book.h"
 #include "apps/host/deployment/reading.h"
+#include "apps/service/frontend/frontend_settings.h"
 #include "apps/text/suggestion.h"
 #include "core/base/limits.h"
 
@@ -37,6 +38,65 @@ PrincipalId place_of_principal(Reading& reading, const std::string& name) {
   return PrincipalId{static_cast<std::uint32_t>(reading.deployment.principals.size() - 1)};
 }
 
+/// "host:port", or for a client port also "unix:PATH". Empty after an error.
+std::string decode_port_address(Reading& reading, const std::string& key, const TomlValue& value,
+                                bool may_be_unix) {
+  if (may_be_unix && value.kind == TomlValue::Kind::String && is_unix_address(value.text)) {
+    TomlValue path = value;
+    path.text.erase(0, unix_address_prefix.size());
+    const parley_field field{key.c_str(), core_schema::type_path, 0, "", 0, 0, ""};
+    const std::optional<ConfigValue> decoded = decode_field(reading, field, path);
+    return decoded ? std::string{unix_address_prefix} + std::get<std::string>(*decoded) : "";
+  }
+  const parley_field field{key.c_str(), core_schema::type_address, 0, "", 0, 0, ""};
+  const std::optional<ConfigValue> decoded = decode_field(reading, field, value);
+  return decoded ? std::get<std::string>(*decoded) : "";
+}
+
+/// Returns the address for other nodes, and notes those of client ports.
+std::string read_listen(TableReader& table, PrincipalId node) {
+  Reading& reading = table.reading();
+  const TomlEntry* const listen = table.entry("listen");
+  if (listen == nullptr || listen->value.kind != TomlValue::Kind::Table)
+    return table.text("listen");
+  table.record("listen", listen);
+  std::string link;
+  for (const TomlEntry& each : listen->value.entries) {
+    const bool is_link = each.key == link_port_name;
+    std::string address = decode_port_address(reading, "listen." + each.key, each.value, !is_link);
+    if (is_link) {
+      link = std::move(address);
+    } else if (!address.empty()) {
+      reading.port_addresses.push_back({each.key, node, address, each.value.span, false});
+    }
+  }
+  return link;
+}
+
+void read_announce(TableReader& table, PrincipalId node) {
+  Reading& reading = table.reading();
+  const TomlEntry* const announce = table.entry("announce");
+  if (announce == nullptr) return;
+  table.record("announce", announce);
+  if (announce->value.kind != TomlValue::Kind::Table) {
+    report_type(reading, "announce", "a table of addresses by port", announce->value)
+        .suggest("announce = { resp = \"HOST:PORT\" }");
+    return;
+  }
+  for (const TomlEntry& each : announce->value.entries) {
+    const std::string key = "announce." + each.key;
+    const std::string address = decode_port_address(reading, key, each.value, false);
+    if (address.empty()) continue;
+    if (has_wildcard_host(address)) {
+      reading.diagnostics
+          .error(codes::bad_address, each.value.span,
+                 key + ": clients cannot connect to " + address)
+          .suggest("give the host and the port that clients use");
+    }
+    reading.port_addresses.push_back({each.key, node, address, each.value.span, true});
+  }
+}
+
 void read_principal(Reading& reading, const TomlEntry& entry, AddressBook& addresses) {
   const std::string title = "principal '" + entry.key + '\'';
   check_name(reading, "principal", entry.key, entry.key_span);
@@ -54,9 +114,10 @@ void read_principal(Reading& reading, const TomlEntry& entry, AddressBook& addre
                            .address = reader.text("address"),
                            .metrics = reader.text("metrics"),
                            .resp = reader.text("resp"),
-                           .listen = reader.text("listen")};
+                           .listen = read_listen(reader, id)};
+  read_announce(reader, id);
   check_advertised_address(reading, principal, reader.entry("address"));
-  addresses.add(principal, reader);
+  addresses.add(principal, id, reader);
   reader.finish();
   reading.deployment.principals[id.value] = std::move(principal);
 }

@@ -125,7 +125,9 @@ void read_tree(Reading& reading, const TomlValue& tree) {
   read_programs_and_dapps(reading, root);
   read_rules(reading, root);
   read_settings(reading, root);
+  read_frontends(reading, root);
   read_resp(reading, root);
+  if (!reading.rules_doubtful) check_frontends(reading);
   read_tls(reading, root);
   read_backup(reading, root);
   root.finish();

@@ -95,6 +95,15 @@ struct SourceUse {
   bool shares_parts = false;  ///< Of a [[dapp]].
 };
 
+/// One entry of a principal's `listen` or `announce`.
+struct PortAddressUse {
+  std::string port;
+  PrincipalId node;
+  std::string address;
+  SourceSpan place;
+  bool is_announced;
+};
+
 struct Reading {
   const PluginSchemas& plugins;
   ReadOptions options;
@@ -129,6 +138,8 @@ struct Reading {
   /// The numbers that were known before the entries were read, and the last one that was given out.
   std::map<std::string, InstanceId, std::less<>> reserved_numbers{};
   std::uint16_t last_number = 0;
+  std::vector<PortAddressUse> port_addresses{};
+  std::map<std::string, SourceSpan> frontend_places{};  ///< By name.
 
   FileLine line_of(SourceSpan span) const { return {file, span.begin.line}; }
   std::string resolved(const std::string& path) const {
@@ -163,6 +174,8 @@ class TableReader {
 
   /// Effect: reports keys that nobody declared, and required ones that are missing.
   void finish();
+  /// For a table whose keys cannot be known: `finish` then reports no undeclared one.
+  void accept_other_keys() { accepts_other_keys_ = true; }
 
   Reading& reading() { return reading_; }
   const std::string& path() const { return path_; }
@@ -182,6 +195,7 @@ class TableReader {
   SourceSpan place_;
   std::vector<parley_field> fields_;
   std::map<const TomlEntry*, std::string> corrections_;
+  bool accepts_other_keys_ = false;
 };
 
 ReadSourceFile source_reader(const Reading& reading);
@@ -222,8 +236,9 @@ PrincipalSet set_of(std::span<const PrincipalId> members);
 /// `use` and the plugin's own keys, or just its name. nullopt after an error.
 std::optional<PluginUse> read_plugin_use(Reading& reading, const TomlValue& value, parley_kind kind,
                                          const std::string& path);
-/// For a table whose reader has declared `use`: finds the plugin, reads its keys.
-std::optional<PluginUse> read_plugin_keys(TableReader& reader, parley_kind kind);
+/// For a table whose reader has declared `key`: finds the plugin that it names, reads its keys.
+std::optional<PluginUse> read_plugin_keys(TableReader& reader, parley_kind kind,
+                                          std::string_view key = "use");
 
 /// The plugin that the value names, if there is one; says nothing.
 const PluginSchema* named_plugin(const Reading& reading, parley_kind kind, const TomlValue& value);
@@ -265,6 +280,9 @@ void check_dissemination(Reading& reading);
 /// Marks the dissemination settings that cannot act, and warns about them.
 void find_idle_dissemination(Reading& reading);
 
+/// Reports a port's certificate without its key, or the reverse.
+void check_port_tls(TableReader& table);
+
 /// A mechanism to propose; empty when no plugin authenticates.
 std::string authenticating_mechanism(const PluginSchemas& plugins);
 
@@ -275,7 +293,9 @@ void read_topologies(Reading& reading, TableReader& root);
 void read_objects(Reading& reading, TableReader& root);
 void read_programs_and_dapps(Reading& reading, TableReader& root);
 void read_rules(Reading& reading, TableReader& root);
+void read_frontends(Reading& reading, TableReader& root);
 void read_resp(Reading& reading, TableReader& root);
+void check_frontends(Reading& reading);
 void read_backup(Reading& reading, TableReader& root);
 void read_tls(Reading& reading, TableReader& root);
 void report_unknown_names(Reading& reading);

@@ -36,16 +36,9 @@ void read_keys(TableReader& table, RespSettings& resp) {
   resp.io_threads = static_cast<std::size_t>(table.integer("io_threads"));
 }
 
-/// Effect: reports one of certificate and key without the other.
-void check_tls(Reading& reading, TableReader& table) {
-  const TomlEntry* certificate = table.entry("tls_certificate_file");
-  const TomlEntry* key = table.entry("tls_key_file");
-  if ((certificate == nullptr) == (key == nullptr)) return;
-  const std::string missing = key == nullptr ? "tls_key_file" : "tls_certificate_file";
-  reading.diagnostics
-      .error(codes::missing_key, (key == nullptr ? certificate : key)->value.span,
-             "TLS needs both a certificate and its key; missing key: " + missing)
-      .suggest(missing + " = \"FILE.pem\"");
+/// For messages. Precondition: the node has a Redis port.
+std::string redis_address_of(const Deployment& deployment, PrincipalId node) {
+  return listen_address(deployment, node, first_redis_port(deployment, node));
 }
 
 /// It ignores `check_secrets`, because `parley apply` reads without that and changes the password.
@@ -90,12 +83,16 @@ void check_object(Reading& reading, TableReader& table, const std::string& name)
   }
   const auto& principals = reading.deployment.principals;
   for (std::uint32_t id = 0; id < principals.size(); ++id) {
-    if (principals[id].resp.empty() || object->hosts().contains(PrincipalId{id})) continue;
+    const PrincipalId node{id};
+    if (!has_redis_port(reading.deployment, node) || object->hosts().contains(node)) continue;
     reading.diagnostics
         .error(codes::bad_scope, entry->value.span,
                "principal '" + principals[id].name + "' has a Redis port at " +
-                   principals[id].resp + " but no replica of object '" + name + '\'')
-        .suggest("remove its `resp` key, or make it a member or learner of the object");
+                   redis_address_of(reading.deployment, node) + " but no replica of object '" +
+                   name + '\'')
+        .suggest(std::string{principals[id].resp.empty() ? "remove that port"
+                                                         : "remove its `resp` key"} +
+                 ", or make it a member or learner of the object");
   }
 }
 
@@ -126,7 +123,7 @@ void check_served(Reading& reading, const TomlValue& item) {
   }
   bool has_ports = false;
   for (std::uint32_t id = 0; id < deployment.principals.size(); ++id) {
-    if (deployment.principals[id].resp.empty()) continue;
+    if (!has_redis_port(deployment, PrincipalId{id})) continue;
     if (nodes->contains(PrincipalId{id})) return;
     has_ports = true;
   }
@@ -178,7 +175,7 @@ void read_resp(Reading& reading, TableReader& root) {
       reading.deployment.resp = resp;
       read_keys(table, *resp);
       read_serve(reading, table, *resp);
-      check_tls(reading, table);
+      check_port_tls(table);
       review_password_file(reading, table, *resp);
       check_port_mode(reading, table, *resp);
       if (table.entry("object") == nullptr) check_without_object(reading, table);
@@ -186,12 +183,14 @@ void read_resp(Reading& reading, TableReader& root) {
     });
     return;
   }
-  for (const PrincipalEntry& principal : reading.deployment.principals) {
-    if (principal.resp.empty() || reading.rules_doubtful) continue;
+  for (const PrincipalId node : current_principals(reading.deployment)) {
+    if (!has_redis_port(reading.deployment, node) || reading.rules_doubtful) continue;
+    const PrincipalEntry& principal = reading.deployment.principals[node.value];
     const Names::Known* known = reading.names.find(principal.name);
     reading.diagnostics
         .error(codes::missing_key, known == nullptr ? SourceSpan{} : known->place,
-               "principal '" + principal.name + "' has a Redis port at " + principal.resp +
+               "principal '" + principal.name + "' has a Redis port at " +
+                   redis_address_of(reading.deployment, node) +
                    ", but no [resp] table names the object to serve")
         .suggest("[resp]\nobject = \"NAME\"");
     return;

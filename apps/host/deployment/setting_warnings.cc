@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include <set>
+#include "apps/host/deployment/address.h"
 #include "apps/host/deployment/codes.h"
 #include "apps/host/deployment/object_profile.h"
 #include "apps/service/resp_settings.h"
@@ -29,6 +30,7 @@ class SettingsReview {
     review_rules();
     review_checks();
     review_port();
+    for (const FrontendEntry& entry : frontends_of(deployment_).entries) review_frontend(entry);
     for (const std::ptrdiff_t master : masters_)
       review_detector("object[" + std::to_string(master) + "].type");
     return found_.sorted();
@@ -140,8 +142,29 @@ class SettingsReview {
     }
     if (!std::ranges::all_of(deployment_.principals, &std::string::empty, &PrincipalEntry::resp))
       return;
-    for (const char* key : {"resp.clients_max", "resp.idle_timeout", "resp.tls_certificate_file"}) {
-      warn_if_set(Kind::NoEffect, key, "no principal has a `resp` address");
+    const char* const reason = "no principal has a `resp` address";
+    warn_if_set(Kind::NoEffect, "resp.tls_certificate_file", reason);
+    const std::vector<FrontendEntry>& entries = frontends_of(deployment_).entries;
+    if (std::ranges::count(entries, PortType::Redis, &FrontendEntry::type) > 0) return;
+    for (const char* key : {"resp.clients_max", "resp.idle_timeout"})
+      warn_if_set(Kind::NoEffect, key, reason);
+  }
+
+  void review_frontend(const FrontendEntry& entry) {
+    const FrontendSettings::Addresses& addresses = frontends_of(deployment_).listen;
+    if (!addresses.contains(entry.name)) {
+      return warn(Kind::NoEffect, entry.line.line, entry.title(),
+                  "no principal has an address for it; add listen = { " + entry.name +
+                      " = \"HOST:PORT\" } to each node that should have the port");
+    }
+    if (entry.type != PortType::Plugin || !entry.tls.client_ca.empty()) return;
+    for (const auto& [node, address] : addresses.at(entry.name)) {
+      if (is_unix_address(address) || has_loopback_host(address)) continue;
+      return warn(Kind::Dangerous, entry.line.line, entry.title(),
+                  "the password and the users of [resp] do not apply to a plugin, so whoever "
+                  "reaches " +
+                      address + " can call object '" + entry.object +
+                      "'; set tls_client_ca_file, or listen on a loopback address");
     }
   }
 

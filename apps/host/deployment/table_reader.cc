@@ -118,7 +118,7 @@ void TableReader::record(std::string_view key, const TomlEntry* entry) {
 
 void TableReader::finish() {
   for (const TomlEntry& given : table_.entries) {
-    if (declared(given.key) == nullptr) report_unknown(given);
+    if (!accepts_other_keys_ && declared(given.key) == nullptr) report_unknown(given);
   }
   for (const parley_field& wanted : fields_) {
     if (wanted.required == 0 || entry(wanted.name) != nullptr) continue;

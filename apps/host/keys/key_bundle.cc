@@ -138,6 +138,12 @@ Result<std::filesystem::path> write_key_bundle(const Deployment& deployment,
   bundle.add_file(resp_of(deployment).auth_file, KeyPrivacy::Secret, "parley");
   bundle.add_file(resp_of(deployment).tls_certificate_file, KeyPrivacy::Public, "parley");
   bundle.add_file(resp_of(deployment).tls_key_file, KeyPrivacy::Secret, "parley");
+  for (const FrontendEntry& entry : frontends_of(deployment).entries) {
+    bundle.add_file(entry.auth_file, KeyPrivacy::Secret, "parley");
+    bundle.add_file(entry.tls.certificate, KeyPrivacy::Public, "parley");
+    bundle.add_file(entry.tls.key, KeyPrivacy::Secret, "parley");
+    bundle.add_file(entry.tls.client_ca, KeyPrivacy::Public, "parley");
+  }
   const Result<std::string> archive = bundle.archive();
   if (!archive) return archive.error();
   if (Status made = make_directory_durably(directory); !made) return made.error();

@@ -5,7 +5,6 @@
 
 #include "apps/host/keys/certificate_files.h"
 #include "apps/host/os/log.h"
-#include "apps/service/resp_settings.h"
 
 namespace parley {
 namespace {
@@ -17,10 +16,21 @@ CertificateWatch::Files link_certificate_files(const Deployment& deployment, Pri
 }
 
 CertificateWatch::Files port_certificate_files(const Deployment& deployment, PrincipalId self) {
-  const RespSettings& resp = resp_of(deployment);
-  if (deployment.principals[self.value].resp.empty() || resp.tls_certificate_file.empty())
-    return {};
-  return {resp.tls_certificate_file, resp.tls_key_file};
+  CertificateWatch::Files files;
+  for (const NodePort& port : ports_of_node(deployment, self)) {
+    for (const std::string& file : {port.tls.certificate, port.tls.key, port.tls.client_ca}) {
+      if (!file.empty()) files.emplace_back(file);
+    }
+  }
+  return files;
+}
+
+/// The ports renew their certificates together, so that one message must stand for all of them.
+std::string port_certificate_use(const Deployment& deployment, PrincipalId self) {
+  std::vector<NodePort> ports = ports_of_node(deployment, self);
+  std::erase_if(ports, [](const NodePort& port) { return port.tls.certificate.empty(); });
+  if (ports.size() > 1) return "client port";
+  return certificate_use_of(ports.empty() ? resp_port_name : ports.front().name);
 }
 
 /// Returns whether the node's thread has to learn of the result.
@@ -46,8 +56,10 @@ CertificateRenewal::CertificateRenewal(const Deployment& deployment, PrincipalId
       links_(link_certificate_files(deployment, self)),
       port_(port_certificate_files(deployment, self)) {}
 
-std::optional<CertificateRenewal::Update> CertificateRenewal::poll(const Deployment& deployment,
+std::optional<CertificateRenewal::Update> CertificateRenewal::poll(const Tables& tables,
                                                                    ClientPort* port) {
+  const Deployment& deployment = tables.deployment;
+  const std::string use = port_certificate_use(deployment, self_);
   const Duration now = SteadyClock::now().time_since_epoch();
   const std::string& node = deployment.principals[self_.value].name;
   Update update;
@@ -59,13 +71,12 @@ std::optional<CertificateRenewal::Update> CertificateRenewal::poll(const Deploym
   }
   if (const auto files = port_certificate_files(deployment, self_); port_.is_due(files, now)) {
     const bool is_used = port != nullptr && !files.empty();
-    const Result<Task> read =
-        is_used ? port->prepare_certificate(deployment) : Result<Task>{Task{}};
+    const Result<Task> read = is_used ? port->prepare_certificate(tables) : Result<Task>{Task{}};
     if (read) update.port = *read;
-    has_changed = take_renewal(port_, read, now, node, "Redis", is_used) || has_changed;
+    has_changed = take_renewal(port_, read, now, node, use, is_used) || has_changed;
   }
   if (!links_.refusal().empty()) update.refused.insert("link");
-  if (!port_.refusal().empty()) update.refused.insert("Redis");
+  if (!port_.refusal().empty()) update.refused.insert(use);
   return has_changed ? std::optional{std::move(update)} : std::nullopt;
 }
 

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// Gives a running node the certificates that replace those of its links and its Redis port. Files
+// Gives a running node the certificates that replace those of its links and client ports. Files
 // that cannot be used leave the old certificate in service. Connections that are open keep the
 // certificate with which they began. Reading may block, so it belongs to the host's thread.
 #pragma once
@@ -19,14 +19,14 @@ class CertificateRenewal {
   struct Update {
     std::optional<LinkTls> links{};
     Task port{};
-    std::set<std::string> refused{};  ///< "link" and "Redis", as in NodeReport.
+    std::set<std::string> refused{};  ///< As in NodeReport.
   };
 
   /// To be created before the node reads its certificates.
   CertificateRenewal(const Deployment& deployment, PrincipalId self);
 
   /// Logs what it finds. Nullopt: nothing has changed. `port` may be null.
-  std::optional<Update> poll(const Deployment& deployment, ClientPort* port);
+  std::optional<Update> poll(const Tables& tables, ClientPort* port);
 
  private:
   PrincipalId self_;

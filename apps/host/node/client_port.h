@@ -1,8 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A listener of a node beside its links and HTTP: a protocol that clients speak,
-// served on the node's own loop. The host opens, stops and measures it, and knows
-// nothing of what is said there.
+// The ports of a node that clients connect to, served on the node's own loop. The host opens, stops
+// and measures them as one, and knows nothing of their protocols.
 #pragma once
 
 #include <functional>
@@ -12,6 +11,7 @@
 #include "apps/host/node/driver.h"
 #include "apps/host/os/event_loop.h"
 #include "apps/host/os/metrics.h"
+#include "apps/service/frontend/frontend_settings.h"
 #include "core/base/result.h"
 #include "core/kernel/tables.h"
 
@@ -31,13 +31,19 @@ struct ClientLoad {
 
 /// What the status shows of a port. It takes longer to collect than ClientLoad.
 struct ClientUsage {
-  std::map<std::string, std::uint64_t> commands{};   ///< By name.
-  std::map<std::string, std::uint64_t> errors{};     ///< By the code of the reply.
-  std::optional<std::int64_t> certificate_expiry{};  ///< In seconds since the Unix epoch.
-  bool refuses_clients = false;                      ///< As in NodeReport, like the rest.
+  std::map<std::string, std::uint64_t> commands{};  ///< By name.
+  std::map<std::string, std::uint64_t> errors{};    ///< By the code of the reply.
+  /// In seconds since the Unix epoch, by certificate_use_of.
+  std::map<std::string, std::int64_t> certificate_expiry{};
+  bool refuses_clients = false;  ///< As in NodeReport, like the rest.
   std::uint64_t pause_ms_left = 0;
   bool pause_holds_reads = false;
 };
+
+/// How reports name the certificate of a port.
+inline std::string certificate_use_of(const std::string& port) {
+  return port == resp_port_name ? "Redis" : "port " + port;
+}
 
 class Links;
 
@@ -58,18 +64,21 @@ struct UserVerdict {
 class ClientPort {
  public:
   virtual ~ClientPort() = default;
-  /// Listens where the deployment says, also after that has changed. The error names the address.
+  /// Opens, configures, moves and closes ports as the node's tables say. The error names an
+  /// address.
   virtual Status listen() = 0;
+  /// Whether the node has any port.
+  virtual bool is_serving() const = 0;
   /// Effect: takes no new connection and begins no new call.
   virtual void stop() = 0;
   /// No call is being made and no answer waits to be sent.
   virtual bool idle() const = 0;
   virtual void add_metrics(MetricsText& out) const = 0;
-  /// Any thread. Reads the files that `next` names, and changes nothing. The returned task applies
-  /// the new settings on the node's thread.
-  virtual Result<Task> prepare_reload(const Deployment& next) = 0;
-  /// Likewise, but only for the certificate that `deployment` names.
-  virtual Result<Task> prepare_certificate(const Deployment& deployment) = 0;
+  /// Any thread. Reads the files that `next` names, and changes nothing. The returned task hands
+  /// them over on the node's thread, and `listen` must follow it.
+  virtual Result<Task> prepare_reload(const Tables& next) = 0;
+  /// Likewise for the certificates alone, which the task puts into service.
+  virtual Result<Task> prepare_certificate(const Tables& tables) = 0;
   virtual ClientLoad load() const = 0;
   virtual ClientUsage usage() const = 0;
   /// Takes a frame that is shaped like a heartbeat. Returns false if it is not for the port.

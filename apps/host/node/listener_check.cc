@@ -10,7 +10,9 @@
 
 #include "apps/host/deployment/address.h"
 #include "apps/host/os/socket.h"
+#include "apps/host/os/unix_socket.h"
 #include "apps/host/tls/link_tls.h"
+#include "apps/service/frontend/frontend_settings.h"
 
 namespace parley {
 namespace {
@@ -74,24 +76,41 @@ const std::string& link_listener_of(const PrincipalEntry& node) {
   return node.listen.empty() ? node.address : node.listen;
 }
 
+Status check_client_listener(const std::set<std::string>& bound, const std::string& wanted) {
+  if (bound.contains(wanted)) return {};
+  if (is_unix_address(wanted)) return check_unix_listener(socket_path_of(wanted));
+  const auto held = std::ranges::find(bound, port_suffix(wanted), port_suffix);
+  return check_listener(held == bound.end() ? "" : *held, wanted, listen_tcp);
+}
+
 }  // namespace
 
-Status check_listeners(const PrincipalEntry& bound, const Deployment& next, PrincipalId self) {
+BoundAddresses::BoundAddresses(const Deployment& deployment, PrincipalId self)
+    : node(deployment.principals[self.value]) {
+  follow_ports(deployment, self, true);
+}
+
+void BoundAddresses::follow_ports(const Deployment& deployment, PrincipalId self, bool has_moved) {
+  if (has_moved) ports.clear();
+  for (const NodePort& port : ports_of_node(deployment, self)) ports.insert(port.address);
+}
+
+Status check_listeners(const BoundAddresses& bound, const Deployment& next, PrincipalId self) {
   const PrincipalEntry& wanted = next.principals[self.value];
   std::string problems;
-  const auto check = [&](const char* key, const std::string& from, const std::string& to,
-                         OpenListener open) {
-    const Status free = check_listener(from, to, open);
+  const auto check = [&](const std::string& key, const Status& free) {
     if (free) return;
     problems += (problems.empty() ? "" : "\n") + ("[principals] " + wanted.name) + ": " + key +
                 ": " + free.error().message;
   };
   const char* const link_key = wanted.listen.empty() ? "address" : "listen";
-  check(link_key, link_listener_of(bound), link_listener_of(wanted), listen_tcp);
+  const std::string& link = link_listener_of(bound.node);
+  check(link_key, check_listener(link, link_listener_of(wanted), listen_tcp));
   if (has_udp_link(next, self))
-    check(link_key, link_listener_of(bound), link_listener_of(wanted), bind_udp);
-  check("metrics", bound.metrics, wanted.metrics, listen_tcp);
-  check("resp", bound.resp, wanted.resp, listen_tcp);
+    check(link_key, check_listener(link, link_listener_of(wanted), bind_udp));
+  check("metrics", check_listener(bound.node.metrics, wanted.metrics, listen_tcp));
+  for (const NodePort& port : ports_of_node(next, self))
+    check(port.key(), check_client_listener(bound.ports, port.address));
   return problems.empty() ? Status{} : Error{ErrorCode::Configuration, problems};
 }
 

@@ -57,7 +57,7 @@ void add_information(MetricsText& out, const Tables& tables, PrincipalId self,
       "parley_config_hash_info",
       "Digest of the deployment; nodes with different deployment files have different digests.",
       {{"hash", process.config_hash}}, 1);
-  for (std::uint32_t kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_COMPONENT; ++kind) {
+  for (std::uint32_t kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_FRONTEND; ++kind) {
     for (const Plugin* plugin : tables.catalogue->of_kind(static_cast<parley_kind>(kind))) {
       out.gauge("parley_plugin_info", "The plugins that are loaded.",
                 {{"plugin", plugin->descriptor->name},

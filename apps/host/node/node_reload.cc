@@ -29,23 +29,21 @@
 
 namespace parley {
 
-Result<NodeRuntime::ApplyReload> NodeRuntime::prepare_reload(const Deployment& deployment,
+Result<NodeRuntime::ApplyReload> NodeRuntime::prepare_reload(const Tables& tables,
                                                              const std::string& config_hash) {
+  const Deployment& deployment = tables.deployment;
   if (Status free = check_listeners(bound_, deployment, setup_.self); !free) return free.error();
   std::vector<Task> parts;
   const Result<LinkTls> tls = load_link_tls(deployment, setup_.self);
   if (!tls) return tls.error();
   parts.emplace_back([this, tls] { links_->use_tls(*tls); });
   if (client_port_ != nullptr) {
-    Result<Task> port = client_port_->prepare_reload(deployment);
+    Result<Task> port = client_port_->prepare_reload(tables);
     if (!port) return port.error();
     parts.push_back(std::move(*port));
   }
   // As at the start, a node without a Redis port does not need the password.
   const Result<Password> password = password_of(resp_of(deployment));
-  const bool opens_port =
-      bound_.resp.empty() && !deployment.principals[setup_.self.value].resp.empty();
-  if (opens_port && !password) return password.error();
   parts.emplace_back([this, password] { use_password(password); });
   return ApplyReload{[this, config_hash, parts = std::move(parts)](const Reload& next) {
     process_.config_hash = config_hash;
@@ -64,9 +62,8 @@ Result<NodeRuntime::ApplyReload> NodeRuntime::prepare_reload(const Deployment& d
   }};
 }
 
-void NodeRuntime::renew_certificates(const Deployment& deployment) {
-  std::optional<CertificateRenewal::Update> found =
-      certificates_.poll(deployment, client_port_.get());
+void NodeRuntime::renew_certificates(const Tables& tables) {
+  std::optional<CertificateRenewal::Update> found = certificates_.poll(tables, client_port_.get());
   if (!found) return;
   post([this, update = *std::move(found)] {
     if (update.links) links_->use_tls(*update.links);

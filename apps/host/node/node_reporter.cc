@@ -85,7 +85,7 @@ dashboard::NodeReport NodeReporter::report() const {
   dashboard::NodeReport made = parts_.status.report();
   made.version = parts_.process.version;
   made.config_hash = parts_.process.config_hash;
-  made.serves_clients = client_port_ != nullptr;
+  made.serves_clients = client_port_ != nullptr && client_port_->is_serving();
   made.clients = client_port_ == nullptr ? 0 : client_port_->load().connections;
   made.plugins = dashboard::describe_plugins(*tables.catalogue);
   made.load = load_.series(SteadyClock::now());
@@ -116,8 +116,8 @@ void NodeReporter::add_port_facts(dashboard::NodeReport& made) const {
   made.refused_for_memory = SteadyClock::now() < report_refusal_until_ ||
                             client_port_->load().memory_refusals > memory_refusals_;
   ClientUsage usage = client_port_->usage();
-  if (usage.certificate_expiry)
-    made.certificate_seconds_left["Redis"] = *usage.certificate_expiry - now;
+  for (const auto& [use, expiry] : usage.certificate_expiry)
+    made.certificate_seconds_left[use] = expiry - now;
   made.refuses_clients = usage.refuses_clients;
   made.pause_ms_left = usage.pause_ms_left;
   made.pause_holds_reads = usage.pause_holds_reads;

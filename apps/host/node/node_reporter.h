@@ -38,7 +38,6 @@ class NodeReporter {
   /// Returns false if the frame is not a request for a report or a reply to one.
   bool on_frame(PrincipalId from, ByteView frame) { return exchange_.on_frame(from, frame); }
   void serve_status(HttpListener::Respond respond);
-  void tell_of(const ClientPort* port) { client_port_ = port; }
   void tell_of(const NodeFollower& follower) { follower_ = &follower; }
   void set_refused_certificates(std::set<std::string> uses) {
     refused_certificates_ = std::move(uses);

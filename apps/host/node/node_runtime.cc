@@ -195,38 +195,36 @@ Status NodeRuntime::open_client_port() {
   return client_port_->listen();
 }
 
-/// Moves the listeners to the addresses of the tables. Open connections stay.
+/// Moves the listeners to the addresses of the tables. Open connections stay. One that cannot move
+/// does not hold back the others, which may have new passwords.
 Status NodeRuntime::follow_addresses() {
   if (stopping_) return {};
+  const Status link = follow_link_address();
+  const Status http = follow_http_address();
+  const Status ports = client_port_ == nullptr ? Status{} : client_port_->listen();
+  bound_.follow_ports(tables_.deployment, setup_.self, static_cast<bool>(ports));
+  if (!link) return link;
+  return http ? ports : http;
+}
+
+Status NodeRuntime::follow_link_address() {
   const PrincipalEntry& wanted = tables_.deployment.principals[setup_.self.value];
-  if (wanted.address != bound_.address || wanted.listen != bound_.listen) {
-    if (Status moved = links_->listen(); !moved) return moved;
-    bound_.address = wanted.address;
-    bound_.listen = wanted.listen;
-  }
-  if (wanted.metrics.empty()) {
-    http_->stop_listening();
-  } else if (Status moved = http_->listen(wanted.metrics); !moved) {
-    return moved;
-  }
-  bound_.metrics = wanted.metrics;
-  if (Status moved = follow_client_port(); !moved) return moved;
-  bound_.resp = wanted.resp;
+  if (wanted.address == bound_.node.address && wanted.listen == bound_.node.listen) return {};
+  if (Status moved = links_->listen(); !moved) return moved;
+  bound_.node.address = wanted.address;
+  bound_.node.listen = wanted.listen;
   return {};
 }
 
-/// The port opens or closes when the node begins or ceases to take calls.
-Status NodeRuntime::follow_client_port() {
-  const std::string& address = tables_.deployment.principals[setup_.self.value].resp;
-  if (address == bound_.resp) return {};
-  if (client_port_ != nullptr && !address.empty()) return client_port_->listen();
-  Status opened = address.empty() ? Status{} : open_client_port();
-  if (client_port_ != nullptr && (address.empty() || !opened)) {
-    client_port_->stop();
-    closed_ports_.push_back(std::move(client_port_));
+Status NodeRuntime::follow_http_address() {
+  const std::string& wanted = tables_.deployment.principals[setup_.self.value].metrics;
+  if (wanted.empty()) {
+    http_->stop_listening();
+  } else if (Status moved = http_->listen(wanted); !moved) {
+    return moved;
   }
-  reporter_->tell_of(client_port_.get());
-  return opened;
+  bound_.node.metrics = wanted;
+  return {};
 }
 
 bool NodeRuntime::clients_idle() const {

@@ -18,6 +18,7 @@
 #include "apps/host/node/certificate_renewal.h"
 #include "apps/host/node/client_port.h"
 #include "apps/host/node/driver.h"
+#include "apps/host/node/listener_check.h"
 #include "apps/host/node/node_service.h"
 #include "apps/host/node/reload_status.h"
 #include "apps/host/node/reloader.h"
@@ -84,9 +85,9 @@ class NodeRuntime {
   /// Any thread. Does all of a reload that can fail, and changes nothing. The result applies the
   /// reload on the node's thread.
   using ApplyReload = std::function<void(const Reload& next)>;
-  Result<ApplyReload> prepare_reload(const Deployment& deployment, const std::string& config_hash);
-  /// On the host's thread, while no reload is in progress. `deployment` is the one in force.
-  void renew_certificates(const Deployment& deployment);
+  Result<ApplyReload> prepare_reload(const Tables& tables, const std::string& config_hash);
+  /// On the host's thread, while no reload is in progress. `tables` are those in force.
+  void renew_certificates(const Tables& tables);
   /// For Stores::add_instances and Stores::erase_deleted, on the host's thread.
   Stores& stores() { return *stores_; }
   /// On the node's thread. Gives all parts of the node the tables and keys of `next`.
@@ -105,7 +106,8 @@ class NodeRuntime {
   void use_password(const Result<Password>& password);
   void after_reload();
   Status follow_addresses();
-  Status follow_client_port();
+  Status follow_link_address();
+  Status follow_http_address();
   void log_instance_numbers() const;
   void serve_admin(const HttpRequest& request, HttpListener::Respond respond);
   void serve_reload(const HttpRequest& request, HttpListener::Respond respond);
@@ -132,7 +134,7 @@ class NodeRuntime {
   LiveTables live_{setup_.tables};
   const Tables& tables_ = live_.get();
   /// The addresses at which the node listens. Only a reload changes them, and reloads take turns.
-  PrincipalEntry bound_{tables_.deployment.principals[setup_.self.value]};
+  BoundAddresses bound_{tables_.deployment, setup_.self};
   ProcessFacts process_{setup_.process};
   ReloadStatus reload_status_{tables_, setup_.self, *setup_.keys};
   CertificateRenewal certificates_{tables_.deployment, setup_.self};
@@ -155,8 +157,7 @@ class NodeRuntime {
   std::unique_ptr<HttpListener> http_;
   std::unique_ptr<AdminSocket> admin_socket_;  // Removed before the stores release their lock.
   std::unique_ptr<HttpListener> admin_;
-  std::unique_ptr<ClientPort> client_port_;                // Null: the node has none.
-  std::vector<std::unique_ptr<ClientPort>> closed_ports_;  // Their calls may be in flight.
+  std::unique_ptr<ClientPort> client_port_;  // Null: the host serves no clients.
   LoopTimer tick_;
   LoopTimer stop_timer_;
   SteadyClock::time_point stop_began_{};

@@ -134,7 +134,7 @@ void Reloader::on_key_timer() {
   key_timer_.start_after(key_poll_interval);
   if (source_.revisions != nullptr) source_.revisions->poll_plugins();
   if (!requests_.empty()) return;
-  for (const auto& [id, node] : nodes_in(*tables_)) node->renew_certificates(tables_->deployment);
+  for (const auto& [id, node] : nodes_in(*tables_)) node->renew_certificates(*tables_);
   if (keys_stamp() != keys_stamp_) reload({.keys_only = true}, [](const ReloadOutcome&) {});
 }
 
@@ -236,7 +236,7 @@ Result<Reloader::Prepared> Reloader::prepare(const ReloadRequest& request) const
   for (const auto& [id, node] : nodes_in(next)) {
     const Result<Reload> reload = with_keys(*tables, id);
     if (!reload) return reload.error();
-    auto apply = node->prepare_reload((*tables)->deployment, read->digests.shared);
+    auto apply = node->prepare_reload(**tables, read->digests.shared);
     if (!apply) return apply.error();
     prepared.reloads[id] = *reload;
     prepared.appliers[id] = std::move(*apply);

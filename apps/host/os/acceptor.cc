@@ -9,6 +9,8 @@
 #include <utility>
 
 #include "apps/host/os/log.h"
+#include "apps/host/os/unix_socket.h"
+#include "apps/text/unix_address.h"
 
 namespace parley {
 namespace {
@@ -41,11 +43,7 @@ Acceptor::Acceptor(EventLoop& loop, std::string who, Take take)
 Status Acceptor::listen(const std::string& text) {
   if (!socket_.is_open()) return open(text);
   if (text == text_) return {};
-  // The two addresses may overlap, so the old socket closes first, which would reset the
-  // connections that wait in its queue.
-  on_readable(socket_);
-  if (other_loopback_.is_open()) on_readable(other_loopback_);
-  close();
+  close_after_queue();  // First, because the two addresses may overlap.
   Status moved = open(text);
   if (moved) {
     log_info(who_, "listens at " + text + " now");
@@ -56,6 +54,14 @@ Status Acceptor::listen(const std::string& text) {
 }
 
 Status Acceptor::open(const std::string& text) {
+  if (is_unix_address(text)) {
+    const Result<int> fd = listen_unix_for_all(socket_path_of(text));
+    if (!fd) return fd.error();
+    listen_on(*fd);
+    socket_file_ = socket_path_of(text);
+    text_ = text;
+    return {};
+  }
   const Result<SocketAddress> address = resolve_own_address(text);
   if (!address) return address.error();
   Result<int> fd = listen_tcp(*address);
@@ -91,13 +97,21 @@ void Acceptor::listen_on(int fd) {
   socket_.await_readable();
 }
 
+void Acceptor::close_after_queue() {
+  if (socket_.is_open()) on_readable(socket_);
+  if (other_loopback_.is_open()) on_readable(other_loopback_);
+  close();
+}
+
 void Acceptor::close() {
+  if (!socket_file_.empty()) ::unlink(std::exchange(socket_file_, {}).c_str());
   socket_.close();
   other_loopback_.close();
   retry_.cancel();
 }
 
 std::string Acceptor::address() const {
+  if (!socket_file_.empty()) return socket_file_ + ":0";  // As Redis shows it.
   return socket_.is_open() ? local_address(socket_.fd()).text() : std::string{};
 }
 

@@ -26,14 +26,18 @@ class Acceptor {
 
   /// `who`: the node's name, for the log.
   Acceptor(EventLoop& loop, std::string who, Take take);
+  ~Acceptor() { close(); }
+  Acceptor(const Acceptor&) = delete;
 
-  /// Listens at "host:port", in place of an earlier address. The error names the address, and the
-  /// earlier one then stays in use.
+  /// Listens at "host:port" or "unix:PATH", in place of an earlier address. The error names the
+  /// address, and the earlier one then stays in use.
   Status listen(const std::string& address);
   /// Takes over a socket that already listens.
   void listen_on(int fd);
   /// Effect: takes no new connection.
   void close();
+  /// The same after those that wait in the queue, which closing would reset.
+  void close_after_queue();
   /// Where it listens; empty when it does not.
   std::string address() const;
   /// How often there was nothing left for a connection.
@@ -47,7 +51,8 @@ class Acceptor {
   EventLoop& loop_;
   std::string who_;
   Take take_;
-  std::string text_;  ///< The address as it was given.
+  std::string text_;         ///< The address as it was given.
+  std::string socket_file_;  ///< Empty unless it listens on a Unix socket.
   Descriptor socket_;
   Descriptor other_loopback_;  ///< Open if the host name stands for both 127.0.0.1 and ::1.
   LoopTimer retry_;

@@ -10,37 +10,39 @@
 namespace parley::resp {
 namespace {
 
-std::string host_part_of(const std::string& address) {
-  const std::string host = address.substr(0, address.rfind(':'));
-  return host.starts_with('[') ? host.substr(1, host.size() - 2) : host;
-}
-
-/// A port that listens on all interfaces is reached under the name that the other nodes use.
-ClusterView::Node announced_node(const PrincipalEntry& principal, const std::string& bound) {
-  std::string host = host_part_of(principal.resp);
-  if (host.empty() || host == "0.0.0.0" || host == "::") host = host_part_of(principal.address);
-  const std::int64_t port = integer_of(bound.substr(bound.rfind(':') + 1)).value_or(0);
-  return {principal.name, std::move(host), static_cast<std::uint16_t>(port)};
+/// Its port is 0 if clients cannot reach it there.
+ClusterView::Node announced_node(const Deployment& deployment, PrincipalId node,
+                                 std::string_view port) {
+  const std::string address = announced_address(deployment, node, port);
+  std::string host = address.substr(0, address.rfind(':'));
+  if (host.starts_with('[')) host = host.substr(1, host.size() - 2);
+  const std::int64_t number = integer_of(address.substr(address.rfind(':') + 1)).value_or(0);
+  return {deployment.principals[node.value].name, std::move(host),
+          static_cast<std::uint16_t>(number)};
 }
 
 }  // namespace
 
-ClusterView view_of_cluster(const ClientPortParts& parts, const PortFacts& facts,
-                            InstanceId object) {
+ClusterView view_of_store(const ClientPortParts& parts, std::string_view port) {
+  const InstanceRoute* const store = parts.tables.instance(resp_of(parts.tables.deployment).object);
+  if (store == nullptr) return view_of_cluster(parts, std::nullopt, port);
+  return view_of_cluster(parts, parts.objects.serving(store->id), port);
+}
+
+ClusterView view_of_cluster(const ClientPortParts& parts, std::optional<InstanceId> object,
+                            std::string_view port) {
   // Clients of the store must not be turned away because another object has failed.
-  const auto only = facts.has_object() ? std::optional{object} : std::nullopt;
-  ClusterView view{.deployment = facts.deployment,
-                   .unready_because = parts.service.unready_because(only)};
+  ClusterView view{.deployment = parts.tables.deployment.name,
+                   .unready_because = parts.service.unready_because(object)};
   const Tables& tables = parts.driver.node().tables();
   view.all_primaries = resp_of(tables.deployment).all_primaries;
-  if (const InstanceRoute* const route = tables.instance(facts.object_name)) {
+  if (const InstanceRoute* const route = tables.instance(resp_of(tables.deployment).object)) {
     const auto* const store = tables.catalogue->store(route->store.name);
     view.is_durable = store != nullptr && store->durable();
   }
   PrincipalSet listed{parts.self};
   InstanceHealth::Verdict verdict;
-  if (const InstanceHealth* health =
-          facts.has_object() ? parts.service.health().find(object) : nullptr) {
+  if (const InstanceHealth* health = object ? parts.service.health().find(*object) : nullptr) {
     verdict = health->verdict(parts.service.health().now());
     listed |= health->view().membership->members;
     view.members_count = health->view().membership->members.size();
@@ -50,17 +52,15 @@ ClusterView view_of_cluster(const ClientPortParts& parts, const PortFacts& facts
     listed.insert(verdict.leader->node);
     view.term = verdict.leader->term;
   }
-  const std::vector<PrincipalEntry>& principals =
-      parts.driver.node().tables().deployment.principals;
   listed.for_each([&](PrincipalId id) {
     const bool is_self = id == parts.self;
-    if (id.value >= principals.size()) return;
-    const PrincipalEntry& principal = principals[id.value];
-    ClusterView::Node node = announced_node(principal, is_self ? facts.address : principal.resp);
-    if (!is_self && node.port == 0) return;
-    node.available = is_self ? view.is_ready() : verdict.available.contains(id);
+    if (id.value >= tables.deployment.principals.size()) return;
+    ClusterView::Node node = announced_node(tables.deployment, id, port);
+    const bool has_port = node.port != 0;
+    if (!is_self && !has_port) return;
+    node.available = is_self ? view.is_ready() && has_port : verdict.available.contains(id);
     if (is_self) view.self = view.nodes.size();
-    if (verdict.leader && verdict.leader->node == id) view.leader = view.nodes.size();
+    if (has_port && verdict.leader && verdict.leader->node == id) view.leader = view.nodes.size();
     view.nodes.push_back(std::move(node));
   });
   return view;

@@ -8,8 +8,11 @@
 
 namespace parley::resp {
 
-/// `object`: the instance of the port's object, if it has one.
-ClusterView view_of_cluster(const ClientPortParts& parts, const PortFacts& facts,
-                            InstanceId object);
+/// With the addresses of the ports that have this name. `object`: the instance of the store, if
+/// [resp] has one.
+ClusterView view_of_cluster(const ClientPortParts& parts, std::optional<InstanceId> object,
+                            std::string_view port);
+/// The same for the instance that serves the store now.
+ClusterView view_of_store(const ClientPortParts& parts, std::string_view port);
 
 }  // namespace parley::resp

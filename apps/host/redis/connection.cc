@@ -62,15 +62,17 @@ bool joins_batch(const Ask& ask, const Session& session) {
 }  // namespace
 
 Connection::Connection(EventLoop& loop, int fd, Owner& owner, const PortFacts& facts,
-                       SessionHost& host, std::uint64_t id, std::string peer)
+                       SessionHost& host, std::uint64_t id, std::string peer,
+                       std::shared_ptr<PortEntrance> port)
     : owner_(owner),
+      visit_(std::move(port)),
       idle_timeout_(facts.idle_timeout),
       login_timeout_(facts.login_timeout),
       session_(facts, host, id, std::move(peer)),
       requests_(owner.buffers().requests(), *this),
       replies_(owner.buffers().replies(), *this),
       transfer_(owner.buffers().transfers(), *this),
-      tls_(owner.tls() == nullptr ? nullptr : std::make_unique<TlsChannel>(*owner.tls())),
+      tls_(visit_.begin_tls()),
       socket_(
           owner.socket_threads().open(fd, {[this] { on_readable(); }, [this] { on_writable(); }})),
       timer_(loop,
@@ -94,7 +96,8 @@ void Connection::restart_timer() {
   // It may as well be gone.
   if (ended_) return timer_.start_after(leaving_time_max);
   if (session_.downloads()) return timer_.start_after(download_stall_max);
-  const bool was_stranger = std::exchange(stranger_, !session_.authenticated());
+  const bool owes_certificate = tls_ && visit_.port().verifies_clients && !tls_->established();
+  const bool was_stranger = std::exchange(stranger_, !session_.authenticated() || owes_certificate);
   if (stranger_) {
     if (!was_stranger) timer_.start_after(login_timeout_);
   } else if (idle_timeout_ > Duration{}) {
@@ -235,6 +238,7 @@ ClientInfo Connection::info() const {
   const SteadyClock::time_point now = SteadyClock::now();
   ClientInfo info = session_.info();
   info.descriptor = fd();
+  info.local_address = visit_.port().address;
   info.age = now - opened_at_;
   info.idle = now - read_at_;
   info.requests_bytes = requests_bytes();
@@ -521,6 +525,7 @@ void Connection::finish() {
   if (!is_open()) return;
   session_.close();
   socket_.reset();
+  visit_.end(tls_.get());
   owner_.on_gone(*this);
 }
 

@@ -13,9 +13,9 @@
 #include <memory>
 #include <string>
 
+#include "apps/host/node/port_entrance.h"
 #include "apps/host/os/socket_threads.h"
 #include "apps/host/redis/client_buffers.h"
-#include "apps/host/tls/tls_channel.h"
 #include "apps/kv/client_link.h"
 #include "apps/kv/request_backlog.h"
 #include "apps/kv/session.h"
@@ -38,14 +38,12 @@ class Connection final : public std::enable_shared_from_this<Connection>,
     virtual void on_download(const std::shared_ptr<Connection>& connection) = 0;
     /// The socket is closed.
     virtual void on_gone(const Connection& connection) = 0;
-    /// Null: clients speak in the clear.
-    virtual const TlsIdentity* tls() const = 0;
     virtual ClientBuffers& buffers() = 0;
     virtual SocketThreads& socket_threads() = 0;
   };
 
   Connection(EventLoop& loop, int fd, Owner& owner, const PortFacts& facts, SessionHost& host,
-             std::uint64_t id, std::string peer);
+             std::uint64_t id, std::string peer, std::shared_ptr<PortEntrance> port);
 
   void start();
   /// The call's answer; nullopt: none came in time.
@@ -58,6 +56,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   bool busy() const override { return session_.waiting() || unsent_bytes() > 0; }
   ClientInfo info() const override;
   std::uint64_t id() const { return session_.id(); }
+  std::string_view port_name() const override { return visit_.port().name; }
   std::size_t unread_bytes() const override;
 
   Session& session() override { return session_; }
@@ -109,6 +108,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
   void restart_timer();
 
   Owner& owner_;
+  PortVisit visit_;
   Duration idle_timeout_;
   Duration login_timeout_;
   SteadyClock::time_point opened_at_ = SteadyClock::now();

@@ -33,7 +33,8 @@ PrincipalSet PeerQueries::peers() const {
   PrincipalSet found;
   const std::vector<PrincipalEntry>& principals = parts_.tables.deployment.principals;
   for (std::uint32_t i = 0; i < principals.size(); ++i) {
-    if (i != parts_.self.value && !principals[i].resp.empty()) found.insert(PrincipalId{i});
+    if (i != parts_.self.value && has_redis_port(parts_.tables.deployment, PrincipalId{i}))
+      found.insert(PrincipalId{i});
   }
   return found;
 }

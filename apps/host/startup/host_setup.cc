@@ -3,11 +3,11 @@
 
 #include <utility>
 
+#include "apps/host/frontend/client_ports.h"
 #include "apps/host/keys/generate_keys.h"
 #include "apps/host/keys/key_epochs.h"
 #include "apps/host/keys/load_keys.h"
 #include "apps/host/os/log.h"
-#include "apps/host/redis/resp_port.h"
 #include "apps/host/startup/local_nodes.h"
 #include "core/api/toolchain.h"
 #include "parley_version.h"
@@ -37,7 +37,7 @@ Result<HostOptions> host_options(RunningDeployment& file, const OpenedDeployment
       .process = {.version = PARLEY_VERSION,
                   .build = PARLEY_TOOLCHAIN,
                   .config_hash = opened.digests.shared},
-      .make_client_port = resp::make_resp_port,
+      .make_client_port = make_client_ports,
       .reload = {.file = file.path().string(), .reread = [&file] { return file.reread(); }}};
   file.on_applied(options.tables);
   options.reload.revisions = &file;

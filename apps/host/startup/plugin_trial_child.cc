@@ -21,6 +21,7 @@
 #include "core/api/backend.h"
 #include "core/api/component.h"
 #include "core/api/disseminator.h"
+#include "core/api/frontend.h"
 #include "core/api/program.h"
 #include "core/api/store.h"
 #include "core/loader/private_copy.h"
@@ -167,6 +168,34 @@ std::string try_component(const Trial& trial) {
                                                       : "it rejects the running build's snapshot";
 }
 
+/// Takes whatever a frontend does, and answers no call.
+class TrialFrontendHost final : public FrontendHost {
+ public:
+  void send(ConnectionId /*connection*/, ByteView /*bytes*/) override {}
+  std::size_t unsent(ConnectionId /*connection*/) override { return 0; }
+  void close(ConnectionId /*connection*/) override {}
+  void pause_reading(ConnectionId /*connection*/, bool /*is_paused*/) override {}
+  void call(ByteView /*method*/, bool /*reads*/, Done /*done*/) override {}
+  std::optional<Bytes> read_replica(ByteView /*method*/) override { return std::nullopt; }
+  FrontendStatus status() const override { return {}; }
+  Duration now() const override { return {}; }
+  void wake_after(Duration /*delay*/) override {}
+  void note(const NoteDeclaration& /*what*/) override {}
+};
+
+std::string try_frontend(const Trial& trial) {
+  announce_stage("serving a connection");
+  TrialFrontendHost host;
+  const auto frontend = trial.build.factory<FrontendFactory>().create(host, trial.build.config);
+  if (frontend == nullptr) return "it creates no frontend";
+  frontend->on_turn();
+  frontend->on_open(1);
+  frontend->on_bytes(1, view_of("trial\r\n"));
+  frontend->on_turn();
+  frontend->on_closed(1);
+  return {};
+}
+
 std::string try_disseminator(const Trial& trial) {
   announce_stage("choosing destinations");
   const auto stage =
@@ -290,7 +319,7 @@ std::optional<TriedBuild> load_earlier_build(const revision::TrialRequest& reque
 std::string try_by_kind(const Trial& trial) {
   constexpr std::array by_kind{&try_authenticator, &try_disseminator, &try_topology,
                                &try_backend,       &try_store,        &try_program,
-                               &try_object,        &try_component};
+                               &try_object,        &try_component,    &try_frontend};
   return by_kind.at(trial.build.plugin.descriptor->kind - PARLEY_KIND_AUTHENTICATOR)(trial);
 }
 

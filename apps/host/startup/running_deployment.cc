@@ -266,7 +266,7 @@ bool RunningDeployment::can_start(const OpenedDeployment& opened,
   const auto first = chosen_nodes(opened.deployment, {first_node_});
   if (!tables || !first || !chosen_nodes(opened.deployment, nodes)) return false;
   const PrincipalId self = first->front();
-  const bool has_port = !opened.deployment.principals[self.value].resp.empty();
+  const bool has_port = has_redis_port(opened.deployment, self);
   return (!has_port || password_of(resp_of(opened.deployment))) &&
          fits_directory(directories_.front(), **tables, self, cluster_record(**tables, self),
                         std::bind_front(&RunningDeployment::tables_of, this));

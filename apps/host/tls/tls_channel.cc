@@ -104,8 +104,8 @@ Owned<SSL_CTX> make_tls_context(int version_min) {
 }
 
 Error unfit_for_port(const char* key, const std::string& file, const char* expected) {
-  return {ErrorCode::Configuration, std::string{"[resp] "} + key + ": expected " + expected +
-                                        " in " + file + ", found: " + openssl::take_error()};
+  return {ErrorCode::Configuration, std::string{key} + ": expected " + expected + " in " + file +
+                                        ", found: " + openssl::take_error()};
 }
 
 Status trust_authorities(SSL_CTX* tls, const PemFile& file) {
@@ -138,6 +138,40 @@ Status use_certificate(SSL_CTX* tls, const PemFile& certificate_file, const PemF
   }
   if (used) return {};
   return Error{ErrorCode::Configuration, certificate_file.name + ": " + openssl::take_error()};
+}
+
+int protocols_index() {
+  static const int index = SSL_CTX_get_ex_new_index(
+      0, nullptr, nullptr, nullptr, [](void*, void* list, CRYPTO_EX_DATA*, int, long, void*) {
+        const std::unique_ptr<std::vector<std::string>> freed{
+            static_cast<std::vector<std::string>*>(list)};
+      });
+  return index;
+}
+
+/// A client that offers none of the port's protocols continues without ALPN.
+int choose_protocol(SSL* connection, const unsigned char** chosen, unsigned char* chosen_size,
+                    const unsigned char* offered, unsigned offered_size, void* /*argument*/) {
+  const auto* const own = static_cast<const std::vector<std::string>*>(
+      SSL_CTX_get_ex_data(SSL_get_SSL_CTX(connection), protocols_index()));
+  for (const std::string& name : *own) {
+    for (unsigned at = 0; at < offered_size; at += 1U + offered[at]) {
+      const ByteView each{offered + at + 1, std::min<unsigned>(offered[at], offered_size - at - 1)};
+      if (text_of(each) != name) continue;
+      *chosen = each.data();
+      *chosen_size = offered[at];
+      return SSL_TLSEXT_ERR_OK;
+    }
+  }
+  return SSL_TLSEXT_ERR_NOACK;
+}
+
+/// OpenSSL's context owns the list, because a handshake may outlast the TlsIdentity.
+void accept_protocols(SSL_CTX* tls, const std::vector<std::string>& protocols) {
+  if (protocols.empty()) return;
+  SSL_CTX_set_ex_data(tls, protocols_index(),
+                      std::make_unique<std::vector<std::string>>(protocols).release());
+  SSL_CTX_set_alpn_select_cb(tls, choose_protocol, nullptr);
 }
 
 BundledCertificate as_bundled(const X509* certificate) {
@@ -186,7 +220,7 @@ struct TlsIdentity::Context {
 };
 
 Result<TlsIdentity> TlsIdentity::read(const std::string& certificate_file,
-                                      const std::string& key_file) {
+                                      const std::string& key_file, const PortOptions& options) {
   auto context = std::make_shared<Context>();
   context->tls = make_tls_context(TLS1_2_VERSION);
   SSL_CTX* const tls = context->tls.get();
@@ -204,10 +238,18 @@ Result<TlsIdentity> TlsIdentity::read(const std::string& certificate_file,
   // OpenSSL keeps one certificate for each type of key, so it has not compared different types.
   if (SSL_CTX_check_private_key(tls) != 1) {
     ERR_clear_error();
-    return Error{ErrorCode::Configuration, "[resp] tls_key_file: expected the private key of " +
+    return Error{ErrorCode::Configuration, "tls_key_file: expected the private key of " +
                                                certificate_file + " in " + key_file +
                                                ", found a key of another type"};
   }
+  if (options.client_authorities) {
+    // Otherwise OpenSSL would complete the port's own chain from the clients' authorities.
+    SSL_CTX_set_mode(tls, SSL_MODE_NO_AUTO_CHAIN);
+    SSL_CTX_set_verify(tls, SSL_VERIFY_PEER | SSL_VERIFY_FAIL_IF_NO_PEER_CERT, on_verified);
+    if (const Status trusted = trust_authorities(tls, *options.client_authorities); !trusted)
+      return Error{ErrorCode::Configuration, "tls_client_ca_file: " + trusted.error().message};
+  }
+  accept_protocols(tls, options.protocols);
   STACK_OF(X509)* issuers = nullptr;
   SSL_CTX_get0_chain_certs(tls, &issuers);
   context->bundle.push_back(as_bundled(SSL_CTX_get0_certificate(tls)));

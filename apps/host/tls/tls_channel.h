@@ -1,14 +1,16 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // TLS of one connection without its socket: bytes from the network go in and plain text comes out,
-// and the other way round. The Redis port and the links between nodes both use it. This header does
+// and the other way round. Client ports and the links between nodes both use it. This header does
 // not expose OpenSSL.
 #pragma once
 
 #include <cstdint>
 #include <memory>
+#include <optional>
 #include <span>
 #include <string>
+#include <vector>
 
 #include "apps/host/tls/certificate_chain.h"
 #include "apps/host/tls/certificates.h"
@@ -25,9 +27,14 @@ inline constexpr std::size_t tls_record_size_max = std::size_t{16} << 10;
 /// A certificate, its key and the protocol settings. Copies share them, and so do channels.
 class TlsIdentity {
  public:
-  /// For the Redis port: TLS 1.2 and 1.3, without client certificates. Both files are PEM. The
-  /// error names the file and what is wrong with it.
-  static Result<TlsIdentity> read(const std::string& certificate_file, const std::string& key_file);
+  struct PortOptions {
+    std::optional<PemFile> client_authorities;  ///< If set, clients need a certificate from them.
+    std::vector<std::string> protocols;         ///< For ALPN, with the preferred one first.
+  };
+  /// For a client port: TLS 1.2 and 1.3. Both files are PEM. The error names the key of the
+  /// deployment, the file and what is wrong with it.
+  static Result<TlsIdentity> read(const std::string& certificate_file, const std::string& key_file,
+                                  const PortOptions& options = {});
 
   /// For links: TLS 1.3, in which both ends need a certificate from one of `authorities`. Fails if
   /// a peer with the same authorities would not accept this certificate as that of `owner` now.

@@ -88,11 +88,13 @@ CommandReply NodeCommands::answer(const Consultation& asked) {
       return host.command_log.answer(words, host.slow_log);
     case Id::PubSub:
       return answer_pubsub(host.subscriptions, asked);
-    case Id::Sentinel:
-      return answer_sentinel(host.cluster_view(), words);
+    case Id::Sentinel: {
+      const ClusterView view = host.view_for(context_.client.id());
+      return answer_sentinel(view, view, words);
+    }
     case Id::Cluster:
       return facts.is_standalone ? answer_cluster_disabled(words, facts.like_valkey)
-                                 : answer_cluster(host.cluster_view(), words);
+                                 : answer_cluster(host.view_for(context_.client.id()), words);
     case Id::Asking:
       return facts.is_standalone ? cluster_support_disabled() : ok_reply();
     case Id::Role:

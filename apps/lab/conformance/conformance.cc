@@ -75,6 +75,8 @@ Findings check_kind(const Plugin& plugin, const SuiteObserver* observer) {
       return check_object(plugin, observer);
     case PARLEY_KIND_COMPONENT:
       return check_component(plugin, observer);
+    case PARLEY_KIND_FRONTEND:
+      return check_frontend(plugin, observer);
   }
   Findings findings{observer};
   expect(findings, "the kind is known", false,

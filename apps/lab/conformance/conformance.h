@@ -104,6 +104,7 @@ Findings check_store(const Plugin& plugin, const SuiteObserver* observer = nullp
 Findings check_program(const Plugin& plugin, const SuiteObserver* observer = nullptr);
 Findings check_object(const Plugin& plugin, const SuiteObserver* observer = nullptr);
 Findings check_component(const Plugin& plugin, const SuiteObserver* observer = nullptr);
+Findings check_frontend(const Plugin& plugin, const SuiteObserver* observer = nullptr);
 
 /// check_topology, with this many random runs instead of `topology_seeds_count`.
 Findings check_topology_seeds(const Plugin& plugin, std::uint64_t seeds_count,

@@ -20,6 +20,7 @@ constexpr std::uint64_t scenarios_per_client_max = 16;
 constexpr std::uint64_t cache_scenarios_per_client = 5;
 /// A scenario leaves less than 250 bytes of durable data.
 constexpr std::uint64_t cache_quota_per_client = 500 * cache_scenarios_per_client;
+constexpr std::uint64_t frontend_scenarios_per_client = 4;
 constexpr std::uint64_t runs_per_idle_run = 6;
 constexpr std::size_t audits_per_pipeline_max = 64;
 /// Calls that their clients have abandoned may still take effect meanwhile.
@@ -57,6 +58,7 @@ constexpr auto redis_checks = std::to_array<CheckText>({
     {"redis_cache_read", "read", "no read of a cache was answered", true},
     {"redis_cache_room", "command", "no write was answered while there was a cache", true},
     {"redis_eviction_policy", "key", "no key was written that the policy must spare", true},
+    {"frontend_read", "read", "no frontend answered a read"},
 });
 
 /// The seeds take these in turn, so that a few of them cover all.
@@ -122,6 +124,12 @@ std::vector<std::string> RedisWorkload::skipped(const WorkloadPlan& workload,
   };
   for (const NamedScenario& scenario : scenarios_of(workload))
     add(std::string{"the scenario "} + scenario.name, scenario.needs);
+  for (const SimulatedProtocol& protocol :
+       simulated_protocols(tables, tables.deployment.objects[*position].name)) {
+    if (protocol.client != nullptr) continue;
+    lines.push_back("redis: skipped the frontend " + protocol.entry->name +
+                    ": its factory is no kit::ExampleClient");
+  }
   add("EVAL", Capability::Scripts);
   add("PARLEY.CALL ID", Capability::RequestIds);
   return lines;
@@ -144,7 +152,12 @@ RedisWorkload::RedisWorkload(World& world, SimulatedHosts& hosts, const Tables& 
       quota_(hosts.quota()),
       cache_policies_(cache_policies_by_seed.at(seed % cache_policies_by_seed.size())),
       programs_(served_programs(tables.deployment, resp_of(tables.deployment))),
-      prng_(seed ^ 0x7265646973) {
+      prng_(seed ^ 0x7265646973),
+      protocols_(simulated_protocols(tables, object_.name)) {
+  // A cache may evict the keys of these clients.
+  std::erase_if(protocols_, [&](const SimulatedProtocol& each) {
+    return each.client == nullptr || has_cache(workload);
+  });
   const RespSettings& resp = resp_of(tables.deployment);
   if (resp.object == object_.name && resp.memory_quota > 0) quota_ = resp.memory_quota;
 }
@@ -157,6 +170,7 @@ void RedisWorkload::begin(const Plan& plan) {
   }
   will_fill_store_ = sets_quota() && has(Capability::WholeState);
   begin_readers(plan);
+  begin_frontend_clients(plan);
   if (has_cache(plan_)) return begin_with_cache(plan);
   // The CLIENT UNPAUSE of run_long_pause would end their pauses too.
   if (plan_.variant == long_pause_variant) std::erase(extras, &run_client_control);
@@ -213,6 +227,35 @@ void RedisWorkload::begin_readers(const Plan& plan) {
   }
 }
 
+void RedisWorkload::begin_frontend_clients(const Plan& plan) {
+  const Duration healed = plan.tick * plan.hurt_ticks;
+  for (std::size_t protocol = 0; protocol < protocols_.size(); ++protocol) {
+    for (std::uint64_t i = 0; i < plan_.clients * frontend_scenarios_per_client; ++i) {
+      const Duration at =
+          i < plan_.clients ? healed + draw_delay(2s) : Duration{prng_.between(0, healed.count())};
+      after(at, [this, protocol] { run_frontend_client(*this, protocol); });
+    }
+  }
+}
+
+void RedisWorkload::ask_frontend(std::size_t protocol, std::string request,
+                                 SimulatedFrontend::Done done) {
+  std::vector<SimulatedFrontend*> serving;
+  for (auto& [node, frontends] : frontends_) {
+    if (hosts_.entry_called_at(node, object_.instance) != nullptr)
+      serving.push_back(&frontends[protocol]);
+  }
+  if (serving.empty()) return after({}, [kept = std::move(done)] { kept(std::nullopt); });
+  on_exchange_begun();
+  const auto answer = [this, kept = std::move(done)](const auto& reply) {
+    after({}, [kept, reply] { kept(reply); });
+    on_exchange_ended();
+  };
+  SimulatedFrontend& chosen = *serving[below(serving.size())];
+  const Duration timeout = draw_timeout();
+  hosts_.schedule(timeout, chosen.request(std::move(request), answer));
+}
+
 void RedisWorkload::limit_to_backends_of(const Tables& tables) {
   for (const ObjectEntry& each : tables.deployment.objects) {
     if (each.origin == object_.instance) backends_.push_back(capabilities_of(each, tables));
@@ -232,6 +275,13 @@ void RedisWorkload::on_booted(PrincipalId node) {
   const auto [port, is_new] = ports_.try_emplace(node, hosts_.service(node), entry->instance,
                                                  request_timeout(), prng_.next(), check);
   if (is_new && !programs_.empty()) port->second.serve_programs(programs_);
+  for (const SimulatedProtocol& protocol : is_new ? protocols() : decltype(protocols()){}) {
+    frontends_[node].emplace_back(
+        hosts_.service(node), protocol, prng_.next(), [this, &protocol](const std::string& what) {
+          expect(RedisCheck::FrontendRead, false,
+                 [&] { return "the frontend " + protocol.entry->name + " has failed: " + what; });
+        });
+  }
   nodes_with_ports_.insert(node);
   ports_.at(node).set_peers(ports_, nodes_with_ports_);
   if (!entry->is_byzantine()) return ports_.at(node).check_against({});
@@ -246,10 +296,14 @@ void RedisWorkload::on_booted(PrincipalId node) {
 void RedisWorkload::on_crashed(PrincipalId node) {
   auto port = ports_.extract(node);
   if (!port.empty()) port.mapped().on_crashed();
+  auto frontends = frontends_.extract(node);
+  if (!frontends.empty()) std::ranges::for_each(frontends.mapped(), &SimulatedFrontend::on_crashed);
 }
 
 void RedisWorkload::on_step(PrincipalId node) {
   if (const auto port = ports_.find(node); port != ports_.end()) port->second.on_settled();
+  if (const auto own = frontends_.find(node); own != frontends_.end())
+    std::ranges::for_each(own->second, &SimulatedFrontend::on_settled);
 }
 
 void RedisWorkload::on_outputs(PrincipalId node, const std::vector<NodeOutput::Told>& outputs) {
@@ -360,6 +414,7 @@ void RedisWorkload::add_tallies(const std::string& disabled,
   for (std::size_t i = 0; i < redis_checks.size(); ++i) {
     if (redis_checks[i].needs_cache && !has_cache(plan_)) continue;
     if (static_cast<RedisCheck>(i) == RedisCheck::ProgramOutputs && programs_.empty()) continue;
+    if (static_cast<RedisCheck>(i) == RedisCheck::FrontendRead && protocols_.empty()) continue;
     const auto found = evaluations_.find(static_cast<RedisCheck>(i));
     tallies.push_back(
         {.name = redis_checks[i].name,

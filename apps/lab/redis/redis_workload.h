@@ -13,6 +13,7 @@
 #include "apps/lab/check_tally.h"
 #include "apps/lab/plan.h"
 #include "apps/lab/redis/simulated_client.h"
+#include "apps/lab/redis/simulated_frontend.h"
 #include "apps/lab/world/simulated_hosts.h"
 #include "core/base/result.h"
 
@@ -40,6 +41,7 @@ enum class RedisCheck : std::uint8_t {
   CacheRead,
   CacheRoom,
   EvictionPolicy,
+  FrontendRead,
 };
 
 /// The policies among which one run of the `cache` workload switches. A CONFIG SET without a reply
@@ -111,6 +113,10 @@ class RedisWorkload {
   SimulatedPort* port_with_replica();
   /// Sends the pipeline over a connection of its own.
   void send(const std::vector<Words>& commands, SimulatedClient::Done done);
+  /// The frontends of the object that have an example client.
+  std::span<const SimulatedProtocol> protocols() const { return protocols_; }
+  /// Sends the request to that frontend of a random node, over a connection of its own.
+  void ask_frontend(std::size_t protocol, std::string request, SimulatedFrontend::Done done);
   /// Passes the reply to a final read to `check`.
   void audit(Words read, Audit check);
   void expect(RedisCheck check, bool holds, const std::function<std::string()>& describe);
@@ -120,6 +126,7 @@ class RedisWorkload {
  private:
   void begin_with_cache(const Plan& plan);
   void begin_readers(const Plan& plan);
+  void begin_frontend_clients(const Plan& plan);
   void read_audits();
 
   World& world_;
@@ -136,6 +143,8 @@ class RedisWorkload {
   Prng prng_;
   PrincipalSet nodes_with_ports_;
   std::map<PrincipalId, SimulatedPort> ports_;
+  std::vector<SimulatedProtocol> protocols_;
+  std::map<PrincipalId, std::deque<SimulatedFrontend>> frontends_;  ///< As in `protocols_`.
   std::deque<SimulatedClient> clients_;
   std::deque<std::pair<Words, Audit>> audits_;
   std::uint64_t outstanding_ = 0;  ///< Tasks and exchanges.

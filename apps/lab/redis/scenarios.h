@@ -30,6 +30,9 @@ void run_full_store(RedisWorkload& workload);
 /// PARLEY.READ returns each output of a node once, in order and at once, or else reports the gap.
 /// It runs beside the mix for each served program, until that time.
 void run_output_reader(RedisWorkload& workload, const std::string& program, Duration until);
+/// A read through that frontend returns the last write that it has acknowledged. It runs beside the
+/// mix.
+void run_frontend_client(RedisWorkload& workload, std::size_t protocol);
 /// A job is taken at most once, and not by a pop that ended before the job was pushed.
 void run_workers(RedisWorkload& workload);
 /// Each job reaches one worker or stays in its queue, in order, although workers give up their

@@ -138,7 +138,7 @@ Catalogue with_metered_mechanisms(const Catalogue& catalogue, const Costs& costs
   }
   for (const parley_kind kind :
        {PARLEY_KIND_DISSEMINATOR, PARLEY_KIND_TOPOLOGY, PARLEY_KIND_BACKEND, PARLEY_KIND_STORE,
-        PARLEY_KIND_PROGRAM, PARLEY_KIND_OBJECT, PARLEY_KIND_COMPONENT}) {
+        PARLEY_KIND_PROGRAM, PARLEY_KIND_OBJECT, PARLEY_KIND_COMPONENT, PARLEY_KIND_FRONTEND}) {
     for (const Plugin* plugin : catalogue.of_kind(kind)) metered.add(*plugin);
   }
   return metered;

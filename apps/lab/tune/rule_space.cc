@@ -137,7 +137,7 @@ class StageOptions {
       }
     }
     if (is_quorum && instance_.layout != nullptr &&
-        tables_.catalogue->topology("star") != nullptr) {
+        tables_.catalogue->find(PARLEY_KIND_TOPOLOGY, "star") != nullptr) {
       options.push_back(
           {"collect", "collect = { use = \"star\"" + target_ + ", " + patience_ + " }\n"});
     }

@@ -23,22 +23,41 @@ Error wrong_call_option(std::string message) {
   return {ErrorCode::BadSource, std::move(message)};
 }
 
+/// The port of [resp], or else a further one that needs no client certificate. All nodes must be
+/// reached through ports of one name, because the client has one setting for TLS.
+NodePort port_for_calls(const Deployment& deployment) {
+  std::optional<NodePort> further;
+  for (PrincipalId node{0}; node.value < deployment.principals.size(); ++node.value) {
+    for (const NodePort& port : ports_of_node(deployment, node)) {
+      if (port.entry == nullptr) return port;
+      if (!further && port.type == PortType::Redis && !is_unix_address(port.address) &&
+          port.tls.client_ca.empty())
+        further = port;
+    }
+  }
+  return further.value_or(NodePort{
+      resp_port_name, PortType::Redis, "", {resp_of(deployment).tls_certificate_file}, nullptr});
+}
+
 /// The nodes decide what they serve, because their file may be newer than this one.
 Result<std::vector<std::string>> call_addresses(const Deployment& deployment,
                                                 const CallRequest& request) {
   if (!request.addresses.empty()) return request.addresses;
+  const std::string port = port_for_calls(deployment).name;
   std::vector<std::string> addresses;
+  const auto add = [&](const PrincipalEntry& node) {
+    const PrincipalId id{static_cast<std::uint32_t>(&node - deployment.principals.data())};
+    const std::string address = listen_address(deployment, id, port);
+    if (address.empty() || is_unix_address(address)) return false;
+    addresses.push_back(reachable_address(node, address));
+    return true;
+  };
   for (const std::string& name : request.nodes) {
     const auto node = std::ranges::find(deployment.principals, name, &PrincipalEntry::name);
-    if (node == deployment.principals.end() || node->resp.empty()) {
+    if (node == deployment.principals.end() || !add(*node))
       return wrong_call_option("--node: expected a node with a Redis port, found '" + name + "'");
-    }
-    addresses.push_back(reachable_address(*node, node->resp));
   }
-  for (const PrincipalEntry& node : deployment.principals) {
-    if (!request.nodes.empty() || node.resp.empty()) continue;
-    addresses.push_back(reachable_address(node, node.resp));
-  }
+  if (request.nodes.empty()) std::ranges::for_each(deployment.principals, add);
   if (!addresses.empty()) return addresses;
   return Error{
       ErrorCode::Configuration,
@@ -61,7 +80,7 @@ Result<std::string> call_password(const Deployment& deployment, const CallReques
 }
 
 std::optional<client::Tls> call_tls(const Deployment& deployment, const CallRequest& request) {
-  const std::string& certificate = resp_of(deployment).tls_certificate_file;
+  const std::string certificate = port_for_calls(deployment).tls.certificate;
   client::Tls tls{.ca_file = request.ca_file, .server_name = request.server_name};
   if (certificate.empty() && tls.ca_file.empty() && tls.server_name.empty()) return std::nullopt;
   std::error_code error;

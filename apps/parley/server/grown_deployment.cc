@@ -45,13 +45,20 @@ class GrowthPlanner {
  public:
   GrowthPlanner(const std::string& text, const Deployment& deployment, const ObjectEntry& object)
       : deployment_(deployment),
-        model_(starter_node_of(deployment.principals[object.membership.order.front().value])),
+        model_id_(object.membership.order.front()),
+        model_(starter_node_of(deployment.principals[model_id_.value])),
         editor_(text) {
     plan_.object = object.name;
     for (const PrincipalEntry& principal : deployment.principals) {
       if (!principal.removed) plan_.earlier.push_back(starter_node_of(principal));
       if (principal.name.starts_with('r'))
         last_number_ = std::max(last_number_, leading_number(principal.name.substr(1)));
+    }
+    for (const auto& [port, addresses] : frontends_of(deployment).listen) {
+      for (const auto& [node, address] : addresses) {
+        if (!is_unix_address(address))
+          frontend_ports_.emplace(deployment.principals[node.value].name, port_number_of(address));
+      }
     }
     plan_.local = std::ranges::all_of(plan_.earlier, is_only_local);
   }
@@ -89,8 +96,14 @@ class GrowthPlanner {
     plan_.leaves_loopback = true;
     for (StarterNode& node : plan_.earlier) {
       node.host = machine.host;
-      for (const auto& [key, address] : starter_addresses(node, false))
-        editor_.set({"principals", node.name, key}, json_quoted(address));
+      for (const auto& [key, address] : starter_addresses(node, false)) {
+        TomlEditor::Path path{"principals", node.name, key};
+        const TomlValue* const written = editor_.find(path);
+        // The other ports in that table may have no password, so they stay where they are.
+        if (written != nullptr && written->kind == TomlValue::Kind::Table)
+          path.emplace_back(link_port_name);
+        editor_.set(path, json_quoted(address));
+      }
     }
     encrypt_links();
     const auto has_clients = [](const StarterNode& node) { return node.redis_port != 0; };
@@ -130,21 +143,30 @@ class GrowthPlanner {
                          "'");
     if (node.name.starts_with('r'))
       last_number_ = std::max(last_number_, leading_number(node.name.substr(1)));
-    assign_free_ports(node);
+    std::set<unsigned> used = ports_used_beside(node);
+    const bool shares_machine = !used.empty();
+    assign_free_ports(node, used);
     write_node(node);
+    write_frontend_addresses(node, used, shares_machine);
     plan_.added.push_back(std::move(node));
     return {};
   }
 
-  /// The ports of the model, or the next ones that no node of the same machine has.
-  void assign_free_ports(StarterNode& node) const {
+  std::set<unsigned> ports_used_beside(const StarterNode& node) const {
     std::set<unsigned> used;
     for (const std::vector<StarterNode>* nodes : {&plan_.earlier, &plan_.added}) {
       for (const StarterNode& other : *nodes) {
-        if (plan_.local || other.host == node.host)
-          used.insert({other.port, other.metrics_port, other.redis_port});
+        if (!plan_.local && other.host != node.host) continue;
+        used.insert({other.port, other.metrics_port, other.redis_port});
+        const auto [first, end] = frontend_ports_.equal_range(other.name);
+        for (auto each = first; each != end; ++each) used.insert(each->second);
       }
     }
+    return used;
+  }
+
+  /// The ports of the model, or the next ones that no node of the same machine has.
+  void assign_free_ports(StarterNode& node, std::set<unsigned>& used) const {
     for (const auto port :
          {&StarterNode::port, &StarterNode::metrics_port, &StarterNode::redis_port}) {
       node.*port = model_.*port;
@@ -165,8 +187,40 @@ class GrowthPlanner {
     }
   }
 
+  /// The node gets the further client ports of the model, on the same kind of interface. Only the
+  /// operator knows its address behind NAT, so `announce` is not continued.
+  void write_frontend_addresses(const StarterNode& node, std::set<unsigned>& used,
+                                bool shares_machine) {
+    const TomlEditor::Path path{"principals", node.name, "listen"};
+    std::string entries;
+    for (const NodePort& port : ports_of_node(deployment_, model_id_)) {
+      if (port.entry == nullptr) continue;
+      std::string address = port.address;
+      // The written form may have a relative path or a variable.
+      if (const TomlValue* written = editor_.find({"principals", model_.name, "listen", port.name}))
+        address = written->text;
+      if (is_unix_address(port.address)) {
+        if (shares_machine) address += '.' + node.name;
+      } else {
+        unsigned number = port_number_of(port.address);
+        while (!used.insert(number).second) ++number;
+        frontend_ports_.emplace(node.name, number);
+        const bool keeps_host = has_wildcard_host(port.address) || has_loopback_host(port.address);
+        address = fmt::format("{}:{}", keeps_host ? host_of(port.address) : node.host, number);
+      }
+      entries +=
+          fmt::format("{}{} = {}", entries.empty() ? "" : ", ", port.name, json_quoted(address));
+    }
+    if (entries.empty()) return;
+    if (const std::optional<std::string> link = editor_.written_value(path))
+      entries = fmt::format("{} = {}, {}", link_port_name, *link, entries);
+    editor_.set(path, "{ " + entries + " }");
+  }
+
   const Deployment& deployment_;
+  PrincipalId model_id_;
   StarterNode model_;
+  std::multimap<std::string, unsigned> frontend_ports_;  ///< By the name of the node.
   TomlEditor editor_;
   GrownDeployment plan_;
   unsigned last_number_ = 0;  ///< The highest N of a node that is named rN.

@@ -15,6 +15,7 @@
 #include "apps/host/startup/running_deployment.h"
 #include "apps/host/startup/space_wait.h"
 #include "apps/parley/verbs/verb.h"
+#include "apps/service/frontend/frontend_settings.h"
 
 namespace parley::verbs {
 namespace {
@@ -28,11 +29,13 @@ struct RunOptions {
 };
 
 /// The caller also handles signals and feeds systemd's watchdog, so it must not hang on a pipe.
-void announce(const PrincipalEntry& principal, Spooler& output) {
-  const std::string line =
-      fmt::format("{} is up: link {}{}{}\n", principal.name, principal.address,
-                  principal.metrics.empty() ? "" : ", http://" + principal.metrics,
-                  principal.resp.empty() ? "" : ", redis://" + principal.resp);
+void announce(const Deployment& deployment, PrincipalId node, Spooler& output) {
+  const PrincipalEntry& principal = deployment.principals[node.value];
+  std::string line = fmt::format("{} is up: link {}{}", principal.name, principal.address,
+                                 principal.metrics.empty() ? "" : ", http://" + principal.metrics);
+  for (const NodePort& port : ports_of_node(deployment, node))
+    line += (port.entry == nullptr ? ", redis://" : ", " + port.name + ' ') + port.address;
+  line += '\n';
   output.add(line.size(), [line] { write_all(STDOUT_FILENO, line); });
   output.await(100ms);  // Whoever gets systemd's notice may look for the line next.
 }
@@ -73,7 +76,7 @@ std::optional<int> run_once(const RunOptions& options, Spooler& output) {
   setup->forces_founding = options.forces_founding;
   if (options.follows)
     setup->follows_file.emplace(options.directories.begin(), options.directories.end());
-  setup->ready = [&](PrincipalId node) { announce(deployment.principals[node.value], output); };
+  setup->ready = [&](PrincipalId node) { announce(deployment, node, output); };
   setup->can_restart = true;
   Result<std::unique_ptr<Host>> host = Host::open(std::move(*setup));
   Status done = host ? file.keep_running_document() : Status{host.error()};

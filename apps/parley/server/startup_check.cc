@@ -9,13 +9,13 @@
 
 #include "apps/control/code/code_record.h"
 #include "apps/control/code/frozen_marker.h"
+#include "apps/host/frontend/client_ports.h"
 #include "apps/host/keys/certificate_files.h"
 #include "apps/host/keys/key_epochs.h"
 #include "apps/host/keys/list_keys.h"
 #include "apps/host/keys/load_keys.h"
 #include "apps/host/keys/proof_keys.h"
 #include "apps/host/os/socket.h"
-#include "apps/host/redis/resp_port.h"
 #include "apps/host/storage/local_record.h"
 #include "apps/host/storage/store_settings.h"
 #include "apps/host/storage/stores.h"
@@ -27,6 +27,15 @@ namespace {
 Status check_listener(const PrincipalEntry& principal, const std::string& key,
                       const std::string& address) {
   if (address.empty()) return {};
+  if (is_unix_address(address)) {
+    // The node may be running, so only the folder is checked.
+    const std::filesystem::path folder =
+        std::filesystem::path{socket_path_of(address)}.parent_path() / ".";
+    if (::access(folder.c_str(), W_OK | X_OK) == 0) return {};
+    return Error{ErrorCode::Configuration,
+                 principal.name + '.' + key + ": this user cannot create " +
+                     socket_path_of(address) + "; create its folder, and make that writable"};
+  }
   const Result<SocketAddress> resolved = resolve_own_address(address);
   if (resolved && is_own_address(*resolved)) return {};
   const std::string reason =
@@ -36,7 +45,8 @@ Status check_listener(const PrincipalEntry& principal, const std::string& key,
   return Error{ErrorCode::Configuration, principal.name + '.' + key + ": " + reason + remedy};
 }
 
-Status check_listeners(const PrincipalEntry& principal) {
+Status check_own_addresses(const Deployment& deployment, PrincipalId node) {
+  const PrincipalEntry& principal = deployment.principals[node.value];
   const bool separate = !principal.listen.empty();
   if (Status link = check_listener(principal, separate ? "listen" : "address",
                                    separate ? principal.listen : principal.address);
@@ -44,7 +54,10 @@ Status check_listeners(const PrincipalEntry& principal) {
     return link;
   }
   if (Status http = check_listener(principal, "metrics", principal.metrics); !http) return http;
-  return check_listener(principal, "resp", principal.resp);
+  for (const NodePort& port : ports_of_node(deployment, node)) {
+    if (Status own = check_listener(principal, port.key(), port.address); !own) return own;
+  }
+  return {};
 }
 
 /// The directory must be writable, or else the nearest ancestor that exists.
@@ -78,7 +91,7 @@ Status check_local_node(const OpenedDeployment& opened, const Tables& tables, Pr
   const Deployment& deployment = tables.deployment;
   const PrincipalEntry& principal = deployment.principals[node.value];
   const auto directory = std::filesystem::path{deployment.data_dir} / principal.name;
-  if (Status bound = check_listeners(principal); !bound) return bound;
+  if (Status bound = check_own_addresses(deployment, node); !bound) return bound;
   if (Status data = check_writable("[deployment] data_dir", directory); !data) return data;
   if (!deployment.trace.file.empty()) {
     const std::filesystem::path file = trace_path(deployment.trace.file, principal.name);
@@ -113,7 +126,7 @@ Status check_startup(const OpenedDeployment& opened, const StartupCheck& check) 
   if (!made) return made.error();
   const Tables& tables = **made;
   if (Status stores = check_store_settings(tables); !stores) return stores;
-  if (Status port = resp::check_resp_port(tables); !port) return port;
+  if (Status port = check_client_ports(tables); !port) return port;
   for (const PrincipalId node : check.local_nodes) {
     if (Status local = check_local_node(opened, tables, node, check.generates_keys); !local) {
       return local;

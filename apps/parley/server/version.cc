@@ -23,7 +23,7 @@ int print_version(bool json) {
     facts.key("api_digest").text(PARLEY_API_DIGEST).key("toolchain").text(PARLEY_TOOLCHAIN);
     facts.key("c_abi").number(PARLEY_C_ABI);
     facts.key("api_digests").begin_object();
-    for (std::uint32_t kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_COMPONENT; ++kind) {
+    for (std::uint32_t kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_FRONTEND; ++kind) {
       facts.key(kind_words(kind)).text(parley_api_digest_of(kind));
     }
     fmt::print("{}", facts.end_object().end_object().take());

@@ -76,7 +76,7 @@ std::vector<std::pair<std::string, std::string>> files_of(const PluginTemplate& 
 
 std::vector<std::string> template_kinds() {
   std::vector<std::string> kinds;
-  for (std::uint32_t kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_COMPONENT; ++kind) {
+  for (std::uint32_t kind = PARLEY_KIND_AUTHENTICATOR; kind <= PARLEY_KIND_FRONTEND; ++kind) {
     kinds.emplace_back(kind_name(static_cast<parley_kind>(kind)));
   }
   return kinds;

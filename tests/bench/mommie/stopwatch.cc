@@ -242,7 +242,7 @@ std::shared_ptr<void> timed(const Plugin& plugin, Times& times) {
 
 Catalogue with_stopwatches(const Catalogue& plugins, Times& times) {
   Catalogue result;
-  for (std::uint32_t kind = 1; kind <= PARLEY_KIND_COMPONENT; ++kind) {
+  for (std::uint32_t kind = 1; kind <= PARLEY_KIND_FRONTEND; ++kind) {
     for (const Plugin* plugin : plugins.of_kind(static_cast<parley_kind>(kind))) {
       Plugin copy = *plugin;
       if (kind == PARLEY_KIND_BACKEND)

@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The port with real sockets, on a node whose backend commits whatever is pushed.
-#include "apps/host/redis/resp_port.h"
-
 #include <gtest/gtest.h>
 #include <linux/tcp.h>
 #include <netinet/in.h>
@@ -15,6 +13,7 @@
 #include <fstream>
 #include <future>
 
+#include "apps/host/frontend/client_ports.h"
 #include "apps/host/keys/secrets.h"
 #include "apps/host/node/host.h"
 #include "apps/host/redis/client_buffers.h"
@@ -118,7 +117,7 @@ class RunningPort {
                         .keys = [](PrincipalId) -> Result<std::unique_ptr<Keys>> {
                           return std::unique_ptr<Keys>{new host_test::NoKeys};
                         },
-                        .make_client_port = make_resp_port,
+                        .make_client_port = make_client_ports,
                         .handle_signals = false};
     options.forces_founding = true;
     Result<std::unique_ptr<Host>> host = Host::open(std::move(options));

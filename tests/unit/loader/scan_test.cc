@@ -40,7 +40,7 @@ TEST(PluginScanTest, OneBadFileHarmsNoOther) {
   const PluginScan scan = scan_plugins(Paths{directory.path()});
   ASSERT_EQ(scan.files.size(), 6u);
   const LoadedPlugins loaded = load_plugins(scan);
-  EXPECT_NE(loaded.catalogue.component("well_made"), nullptr);
+  EXPECT_NE(loaded.catalogue.find(PARLEY_KIND_COMPONENT, "well_made"), nullptr);
   ASSERT_EQ(loaded.refusals.size(), 1u);
   EXPECT_EQ(loaded.refusals[0].grounds.reason, RefusalReason::LoadFailed);
 }

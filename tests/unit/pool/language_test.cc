@@ -160,7 +160,7 @@ TEST_F(ProofsTest, SignaturesThatNothingRefersToAreDiscarded) {
   std::size_t most = 0;
   for (std::uint64_t slot = 0; slot < 4'000; ++slot) {
     for (std::uint32_t issuer = 1; issuer < 4; ++issuer) vote(node, issuer, slot);
-    most = std::max(most, dynamic_cast<const RoleMachine&>(node.machine()).endorsed_count());
+    most = std::max(most, dynamic_cast<const RoleMachine&>(node.machine()).endorsements().size());
   }
   EXPECT_LT(most, 1'000u);
   EXPECT_EQ(reported_evidence(node).size(), 3u);

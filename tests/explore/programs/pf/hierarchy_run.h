@@ -61,7 +61,9 @@ class HierarchyRun final : private RoundObserver, private StackEffects, private 
               .period = 10ms},
         topology_(any_topology()),
         config_(default_config(topology_)),
-        topologies_(*built_plugins().catalogue.topology(topology_.name), *this),
+        topologies_(*built_plugins().catalogue.factory<TopologyFactory>(PARLEY_KIND_TOPOLOGY,
+                                                                        topology_.name),
+                    *this),
         map_({test.fanout, test.components}),
         members_(test.components) {
     plan_.topology = &topologies_;
