@@ -23,6 +23,7 @@ set_target_properties(parley_random_models parley_random_sources parley_ebnf
 add_subdirectory(fixtures/plugins)
 add_subdirectory(fixtures/authenticator_interactive)
 add_subdirectory(fixtures/component_obliging)
+add_subdirectory(fixtures/frontend_memcached)
 add_subdirectory(fixtures/object_table)
 add_subdirectory(fixtures/by_hand)
 

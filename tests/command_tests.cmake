@@ -23,6 +23,9 @@ parley_add_command_test(e2e_changes e2e 900
   COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/changes.py
           ${CMAKE_BINARY_DIR}
   NEEDS parley parley_node parley_language_module every_plugin)
+parley_add_command_test(e2e_ports e2e 600
+  COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/ports.py ${CMAKE_BINARY_DIR}
+  NEEDS parley parley_node every_plugin frontend_memcached)
 parley_add_command_test(e2e_without_replica e2e 600
   COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/without_replica.py
           ${CMAKE_BINARY_DIR}
@@ -91,7 +94,7 @@ parley_add_command_test(e2e_out_of_tree_plugin e2e 300 COMMAND ${out_of_tree} ob
   NEEDS ${installed})
 parley_add_command_test(templates_out_of_tree_plugins templates 900
   COMMAND ${out_of_tree} authenticator:equal disseminator:class topology:std backend:commit
-          store:log program:parley object:object component:own_component
+          store:log program:parley object:object component:own_component frontend:frontend
   NEEDS ${installed})
 
 parley_add_command_test(templates_plugin_upgrades templates 900

@@ -90,13 +90,14 @@ parley_add_test(sim/reload ${simulation} NEEDS ${plugins} object_table)
 parley_add_test(sim/operator ${simulation} NEEDS ${plugins})
 parley_add_test(sim/node ${simulation} NEEDS ${plugins} object_table
   backend_multi_paxos_RecoveryTrustsTornLog ${raft_mutants})
-parley_add_test(sim/redis ${simulation} NEEDS ${plugins})
+parley_add_test(sim/redis ${simulation} NEEDS ${plugins} frontend_memcached)
 parley_add_test(sim/multicast ${simulation} PLUGINS program_carrier
   NEEDS program_carrier authenticator_ideal topology_token_ring object_oracle backend_multi_paxos
         store_journal)
 parley_add_test(unit/parley/simulation parley_simulation)
 parley_add_test(unit/parley/traces parley_traces)
-parley_add_test(conformance/plugins parley_fixtures NEEDS plugin_fixtures ${plugins})
+parley_add_test(conformance/plugins parley_fixtures NEEDS plugin_fixtures ${plugins}
+  frontend_memcached)
 parley_add_test(explore/backends parley_simulation
   NEEDS ${plugins} backend_single_paxos_SmallerQuorum backend_single_paxos_ForgetsPromise
         backend_multi_paxos_ReadIgnoresIndex backend_multi_paxos_ReadSharesEarlierRequest

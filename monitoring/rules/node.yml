@@ -453,11 +453,13 @@ groups:
 
       # The conditions do not distinguish a Redis port's certificate from a link's.
       - alert: ParleyRedisCertificateExpiring
-        expr: parley_resp_certificate_expiry_timestamp_seconds - time() < 21 * 24 * 3600
+        expr: >
+          parley_resp_certificate_expiry_timestamp_seconds - time() < 21 * 24 * 3600
+          or parley_frontend_certificate_expiry_timestamp_seconds - time() < 21 * 24 * 3600
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "the certificate of the Redis port of {{ $labels.instance }} expires within 21 days, or has expired"
+          summary: "the certificate of the {{ or $labels.port \"Redis\" }} port of {{ $labels.instance }} expires within 21 days, or has expired"
           description: "Clients refuse an expired certificate. Renew the certificate. The node notices the new files by itself."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts-links.html#parleyrediscertificateexpiring"
 

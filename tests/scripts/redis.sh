@@ -9,7 +9,7 @@ readonly node_applications=(ioredis@5.9.3 bullmq@6.9.0 redlock@4.2.0 rate-limite
 
 # The libraries that the test suite runs.
 ensure_test_applications() {
-  ensure_packages python3 python3-redis
+  ensure_packages python3 python3-redis python3-celery python3-pymemcache
   ensure_node_packages node_clients "${node_applications[@]}"
   # In Cluster mode, node-redis 5 never looks for another node after it has lost a connection.
   ensure_node_packages node_redis_6 redis@6.4.0
@@ -92,7 +92,7 @@ follows or commands; found '$name'"
     migration | follows) ensure_current_servers ;;
     applications | outages)
       ensure_test_applications
-      ensure_packages python3-django-redis python3-rq python3-celery ruby-sidekiq
+      ensure_packages python3-django-redis python3-rq ruby-sidekiq
       ensure_huey
       ;;
   esac

@@ -10,6 +10,7 @@
 #include "apps/lab/conformance/conformance.h"
 #include "core/api/toolchain.h"
 #include "core/loader/loader.h"
+#include "tests/fixtures/flawed_frontend.h"
 #include "tests/support/directories.h"
 
 namespace parley {
@@ -63,6 +64,27 @@ TEST(ConformanceTest, ASuiteFindsWhatIsBroken) {
   ASSERT_TRUE(std::holds_alternative<Plugin>(loaded));
   const std::string found = failures(run_conformance(std::get<Plugin>(loaded)));
   EXPECT_NE(found.find("the same calls return the same results"), std::string::npos) << found;
+}
+
+TEST(ConformanceTest, TheSuiteOfFrontendsPassesTheTemplateAndFindsEachFlaw) {
+  const auto loaded = load_plugin(scan_plugin(built("fixtures/frontend_memcached/memcached.so")));
+  const Plugin& memcached = std::get<Plugin>(loaded);
+  EXPECT_EQ(failures(run_conformance(memcached)), "");
+  const auto failures_with = [&](FrontendFlaw flaw) {
+    return failures(run_conformance(flawed_frontend(memcached.descriptor, flaw)));
+  };
+  using enum FrontendFlaw;
+  EXPECT_EQ(failures_with(None), "");
+  const std::pair<FrontendFlaw, const char*> flaws[] = {
+      {MarksWritesAsReads, "a write makes a call that is not marked as a read"},
+      {AcknowledgesAtOnce, "a write is not acknowledged before its call has ended"},
+      {IgnoresFailures, "a call that fails is not reported as a success"},
+      {DropsFailures, "a client whose call has ended gets a reply"},
+      {NeedsWholeRequests, "the calls do not depend on how a request is split"},
+      {ThrowsOnEmptyLines, "no input or result makes it throw"},
+      {SharesACounter, "the same events have the same effects"}};
+  for (const auto& [flaw, rule] : flaws)
+    EXPECT_PRED_FORMAT2(::testing::IsSubstring, rule, failures_with(flaw));
 }
 
 /// Gives another backend the habits of Raft. It refuses pulls until a timer has fired, and a member

@@ -62,6 +62,7 @@ TYPES = {
     "string": "string", "name": "name", "path": "path", "paths": "list of paths",
     "address": "address", "pair": "pair of nodes or groups", "instances": "list of names",
     "group": "node or group", "groups": "nodes or groups", "constants": "table",
+    "addresses": "table of addresses", "listen": "address, or table of addresses",
 }
 # The types whose value may be a table, with the array in the source that has its keys.
 NESTED = {"stages": "stage_fields_table", "batch": "batch_fields_table",

@@ -5,8 +5,10 @@
 #include <iostream>
 #include <sstream>
 
+#include "apps/assembly/plugin_uses.h"
 #include "apps/parley/campaign/plan_toml.h"
 #include "plugins/object/kv/keys.h"
+#include "tests/fixtures/flawed_frontend.h"
 #include "tests/fixtures/simulated_deployment.h"
 #include "tests/support/repetitions.h"
 
@@ -97,6 +99,27 @@ TEST(RedisWorkloadTest, OnEveryBackendASeededBugIsFound) {
         run_seeds(backend.deployment, plan, 2'000, ServiceMutation::PipelineContinues));
     EXPECT_TRUE(found.starts_with("redis_pipeline_prefix")) << backend.deployment << ": " << found;
     std::cout << backend.deployment << ": " << found << '\n';
+  }
+}
+
+TEST(RedisWorkloadTest, TheFrontendTemplatePassesAndFlawedFrontendsAreFound) {
+  const SimulatedDeployment lab{"kv_frontend.toml", {}, {.properties = false}};
+  const CampaignReport report = run_on(*lab.simulator, redis_plan(), campaign_seeds(30));
+  EXPECT_EQ(first_violation(report), "");
+  const auto reads = std::ranges::find(report.checks, "frontend_read", &CheckTally::name);
+  ASSERT_NE(reads, report.checks.end());
+  EXPECT_GT(reads->evaluations, 100U);
+  const Tables& tables = lab.simulator->tables();
+  const Plugin* const memcached = tables.catalogue->find(PARLEY_KIND_FRONTEND, "memcached");
+  using enum FrontendFlaw;
+  for (const FrontendFlaw flaw : {ReadsItsReplica, AcknowledgesAtOnce, IgnoresFailures}) {
+    Catalogue catalogue;
+    catalogue.add(flawed_frontend(memcached->descriptor, flaw));
+    add_plugins(catalogue, *tables.catalogue);
+    const auto flawed =
+        Simulator::make(tables.deployment, catalogue, &sha256, lab.simulator->options());
+    const std::string found = first_violation(run_on(**flawed, redis_plan(), 200));
+    EXPECT_TRUE(found.starts_with("frontend_read")) << static_cast<int>(flaw) << ": " << found;
   }
 }
 
