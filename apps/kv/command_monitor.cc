@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/kv/command_monitor.h"
 
+#include "apps/kv/access/secrets.h"
 #include "apps/kv/session.h"
 
 namespace parley::resp {
@@ -35,7 +36,7 @@ void CommandMonitor::show(SessionHost& host, std::uint32_t database, const std::
           "000 [" + std::to_string(database) + ' ' + address + ']';
   const bool is_secret = SlowLog::has_secret(words);
   for (std::size_t i = 0; i < words.size() && line.size() <= monitored_size_max; ++i) {
-    append_monitored(line, is_secret && i > 0 ? "(redacted)" : std::string_view{words[i]});
+    append_monitored(line, is_secret && i > 0 ? redacted_word : std::string_view{words[i]});
   }
   line += line.size() > monitored_size_max ? " ...\r\n" : "\r\n";
   for (const std::uint64_t client : std::vector<std::uint64_t>(clients_.begin(), clients_.end())) {

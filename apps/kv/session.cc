@@ -3,6 +3,8 @@
 
 #include <utility>
 
+#include "apps/kv/access/acl_command.h"
+#include "apps/kv/access/secrets.h"
 #include "apps/kv/command_words.h"
 #include "core/base/assert.h"
 
@@ -17,6 +19,19 @@ constexpr const char* no_data_commands =
 
 bool keeps_scripts_in_node(const Capabilities& backend) {
   return backend.declares(PARLEY_GUARANTEE_PARTITIONS) && backend.has(Capability::Scripts);
+}
+
+/// Whether PARLEY.CALL or PARLEY.INVOKE carries a command that the port will refuse. `used` is the
+/// object of PARLEY.USE.
+bool carries_refused_command(const PortFacts& facts, const ParsedCommand& command,
+                             std::string_view used) {
+  const Words& words = command.words;
+  const bool is_call = command.is(OwnCommandId::Call) && words.size() > 1;
+  if (!is_call && !command.is(OwnCommandId::Invoke)) return false;
+  const std::size_t at = is_call ? position_of_called_name(facts, words[1]) + 1 : 1;
+  return at < words.size() &&
+         (is_call ? std::string_view{words[at - 1]} : used) == facts.object_name &&
+         refusal_of_carried(facts.object, facts.commands, std::span{words}.subspan(at));
 }
 
 template <class Step, class... Kinds>
@@ -153,11 +168,12 @@ ParsedCommand Session::classify(WordViews words) {
   if (command.own != nullptr) host.count_command(true, command.own_index());
   // A client that has not authenticated must not learn which commands exist.
   if (!authenticated()) return command;
-  context_.recorder.log_if_large(words);
+  // The arguments of an unknown command may hold a secret.
+  if (last_own_ != nullptr || last_info_ != nullptr) context_.recorder.log_if_large(words);
   if (command.own == nullptr) {
     command.info = last_info_;
     host.count_command(false, last_info_ ? last_info_->index : facts.commands.names().size());
-    command.refusal = facts.commands.refusal(command.info, words);
+    command.refusal = refusal_without_secrets(facts.object, facts.commands, command.info, words);
     if (!facts.has_object()) command.refusal = failure(no_data_commands);
     // A transaction goes to one node only.
     if (facts.all_primaries && last_info_ != nullptr && last_info_->covers_all_keys &&
@@ -243,10 +259,13 @@ void Session::run(ParsedCommand command) {
   using Id = OwnCommandId;
   const bool in_transaction = transactions_.is_open();
   context_.recorder.cancel();
+  // As with any refused command, its words are not recorded, because they may hold a secret.
+  const bool is_hidden =
+      authenticated() && carries_refused_command(context_.facts, command, branch_.object_name());
   if (authenticated() && !command.refusal && (command.own != nullptr || command.info != nullptr))
-    context_.recorder.begin(command, in_transaction && !command.is(Id::Exec));
+    context_.recorder.begin(command, is_hidden || (in_transaction && !command.is(Id::Exec)));
   const bool runs_now = !command.refusal && !in_transaction;
-  if (runs_now && authenticated()) context_.recorder.show_to_monitors(command.words);
+  if (runs_now && authenticated() && !is_hidden) context_.recorder.show_to_monitors(command.words);
   // CLIENT CACHING applies to a whole transaction, and outlasts other subcommands of CLIENT.
   if (runs_now && !command.is(Id::Client) && !command.is(Id::Multi)) tracking_.begin_command();
   if (!authenticated() && (command.own == nullptr || !command.own->before_auth)) {

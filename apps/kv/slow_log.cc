@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "apps/kv/access/secrets.h"
 #include "apps/kv/command_words.h"
 
 namespace parley::resp {
@@ -22,17 +23,10 @@ CommandReply slow_entry_reply(const SlowLog::Entry& entry) {
 }
 
 template <class Word>
-bool may_have_secret(std::span<const Word> words) {
-  // Refused commands are logged too, so CONFIG SET requirepass must be covered.
-  return equal_words(words[0], "AUTH") || equal_words(words[0], "HELLO") ||
-         ((equal_words(words[0], "CONFIG") || equal_words(words[0], "ACL")) && words.size() > 3);
-}
-
-template <class Word>
 Words logged_excerpt(std::span<const Word> words) {
   constexpr std::size_t words_max = 32;
   constexpr std::size_t word_size_max = 128;
-  const bool is_secret = may_have_secret(words);
+  const bool is_secret = may_hold_secret(words);
   Words kept;
   for (const std::string_view word : words) {
     if (kept.size() + 1 == words_max && words.size() > words_max) {
@@ -40,7 +34,7 @@ Words logged_excerpt(std::span<const Word> words) {
       break;
     }
     if (is_secret && !kept.empty()) {
-      kept.emplace_back("(redacted)");
+      kept.emplace_back(redacted_word);
       continue;
     }
     kept.emplace_back(word.substr(0, word_size_max));
@@ -53,7 +47,7 @@ Words logged_excerpt(std::span<const Word> words) {
 }  // namespace
 
 bool SlowLog::has_secret(std::span<const std::string> words) {
-  return may_have_secret(words);
+  return may_hold_secret(words);
 }
 
 Words SlowLog::excerpt_of(std::span<const std::string> words) {

@@ -2,6 +2,7 @@
 #include "apps/kv/access/acl_command.h"
 
 #include "apps/kv/access/inert_rules.h"
+#include "apps/kv/access/secrets.h"
 #include "apps/kv/command_words.h"
 
 namespace parley::resp {
@@ -27,6 +28,29 @@ CommandReply generate_password(SessionHost& host, const Words& words) {
     digits += "0123456789abcdef"[*number % 16];
   }
   return bulk_reply(std::move(digits));
+}
+
+/// The store's command for ACL SETUSER, which has hashes in place of passwords.
+Words user_change_of(const PortFacts& facts, Words words, std::uint32_t cluster_version) {
+  words.front() = "PARLEY.ACL";
+  for (std::string& rule : std::span{words}.subspan(3)) {
+    if (!rule.starts_with('>') && !rule.starts_with('<')) {
+      rule = without_inert_rules(rule, cluster_version >= valkey::cluster_version);
+      continue;
+    }
+    const CommandReply hash = facts.commands.ask_empty({"PARLEY.RULES", "HASH", rule.substr(1)});
+    rule = std::string(1, rule[0] == '>' ? '#' : '!').append(text_in(hash));
+  }
+  return words;
+}
+
+/// No rule looks beyond the subcommand of a command that is unknown or takes a password.
+void redact_dry_run(const PortFacts& facts, std::span<std::string> tried) {
+  const OwnCommand* const own = find_own_command(tried[0]);
+  if (own != nullptr ? !may_hold_secret(tried) : facts.commands.find(tried[0]) != nullptr) return;
+  const std::size_t names = own != nullptr && has_subcommands(own->id) ? 2 : 1;
+  for (std::size_t i = 0; i < tried.size(); ++i)
+    tried[i] = i < names ? shown_name(tried[i]) : std::string{redacted_word};
 }
 
 }  // namespace
@@ -65,6 +89,7 @@ Words acl_query(const PortFacts& facts, const Words& words, std::uint32_t cluste
     if (!checked.empty()) query.resize(tried_at);
     query.insert(query.end(), checked.begin(), checked.end());
   }
+  if (name == "dryrun") redact_dry_run(facts, std::span{query}.subspan(tried_at));
   if (name == "list" || name == "users" || name == "getuser" || name == "dryrun") {
     query.front() = facts.password.empty() ? "NOPASS" : "PASSWORD";
     query.insert(query.begin(), "PARLEY.USERS");
@@ -73,15 +98,8 @@ Words acl_query(const PortFacts& facts, const Words& words, std::uint32_t cluste
   query.front() = "PARLEY.ACL";
   if (name == "deluser") return query;
   if (name != "setuser") return {};
-  for (std::string& rule : std::span{query}.subspan(3)) {
-    if (!rule.starts_with('>') && !rule.starts_with('<')) {
-      rule = without_inert_rules(rule, cluster_version >= valkey::cluster_version);
-      continue;
-    }
-    const CommandReply hash = facts.commands.ask_empty({"PARLEY.RULES", "HASH", rule.substr(1)});
-    rule = std::string(1, rule[0] == '>' ? '#' : '!').append(text_in(hash));
-  }
-  return query;
+  query = user_change_of(facts, words, cluster_version);
+  return refusal_of_carried(facts.object, facts.commands, query) ? Words{} : query;
 }
 
 CommandReply answer_acl(const PortFacts& facts, SessionHost& host, const Login& login,
@@ -97,6 +115,11 @@ CommandReply answer_acl(const PortFacts& facts, SessionHost& host, const Login& 
   if (name == "save") return ok_reply();
   if (name == "load")
     return failure("ERR there is no ACL file: the users are in the replicated store");
+  if (name == "setuser" && facts.has_shared_state()) {
+    const Words change = user_change_of(facts, words, host.cluster_version());
+    if (auto refusal = refusal_of_carried(facts.object, facts.commands, change))
+      return *std::move(refusal);
+  }
   if (name == "setuser" || name == "deluser" || facts.commands.find("parley.users") == nullptr) {
     return failure("ERR users need " + std::string{shared_state_needs});
   }

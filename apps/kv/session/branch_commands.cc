@@ -3,6 +3,7 @@
 
 #include <utility>
 
+#include "apps/kv/access/secrets.h"
 #include "apps/kv/node_status.h"
 
 namespace parley::resp {
@@ -157,6 +158,11 @@ void BranchCommands::on_answer(AwaitedCall::Pulling asked, std::optional<ByteVie
 void BranchCommands::invoke(Words words) {
   if (!has_branch()) return;
   words.erase(words.begin());
+  const PortFacts& facts = context_.facts;
+  const std::optional<CommandReply> refusal =
+      object_name() == facts.object_name ? refusal_of_carried(facts.object, facts.commands, words)
+                                         : std::nullopt;
+  if (refusal) return context_.replies.refuse(ErrorKind::Command, std::string{error_in(*refusal)});
   std::optional<Bytes> method;
   if (used_ == nullptr) {
     method = store_method(std::move(words));

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "apps/kv/access/acl_command.h"
+#include "apps/kv/access/secrets.h"
 #include "apps/kv/command_words.h"
 
 namespace parley::resp {
@@ -126,12 +127,22 @@ void NamedCalls::call_served(std::span<const std::string> words, std::optional<C
   AwaitedCall::Calling calling{.served = find_served(words.front()), .id = std::move(id)};
   if (calling.served == nullptr) return;
   const Served& served = *calling.served;
-  calling.method = served.target.parse(words.subspan(1), caller_of(calling.id));
+  const bool is_store = served.name == context_.facts.object_name;
+  const std::optional<CommandReply> refusal =
+      is_store
+          ? refusal_of_carried(context_.facts.object, context_.facts.commands, words.subspan(1))
+          : std::nullopt;
+  if (refusal) {
+    const std::string_view error = error_in(*refusal);
+    calling.method.error = error.substr(error.find(' ') + 1);
+  } else {
+    calling.method = served.target.parse(words.subspan(1), caller_of(calling.id));
+  }
   if (!calling.method.error.empty()) {
     context_.host.count_call(served.name, CallOutcome::Rejected);
     return context_.replies.refuse(ErrorKind::Command, "BADCALL " + calling.method.error);
   }
-  if (served.name == context_.facts.object_name) add_caller(calling);
+  if (is_store) add_caller(calling);
   calling.reply_bytes =
       calling.method.reply_bytes_max.value_or(std::max(named_reply_bytes_min, last_result_size_));
   const Duration timeout = context_.facts.request_timeout;

@@ -88,6 +88,65 @@ TEST_F(UsersTest, APasswordIsRotatedAndNeverLeavesTheNode) {
   EXPECT_THAT(submitted + shown + logs, Not(HasSubstr("secret")));
 }
 
+TEST_F(UsersTest, ARefusedCommandLeavesNoSecretBehind) {
+  raise_to_version(cluster_version_supported);
+  say(3, "MONITOR");
+  say(0, "CONFIG SET slowlog-log-slower-than 0 commandlog-request-larger-than 0");
+  for (const std::string command : {"ACL SETUSER u on s3cret",
+                                    "ACL SETUSER u on >my s3cret",
+                                    "ACL SETUSER u on +s3cret",
+                                    "ACL SETUSER u '#s3cret'",
+                                    "ACL SETUSER u !s3cret",
+                                    "ACL SETUSER u 'on >s3cret'",
+                                    "ACL SETUSER u '(>s3cret)'",
+                                    "ACL SETUSER u '(+get >s3cret'",
+                                    "ACL SETUSER 'u >s3cret'",
+                                    "ACL SETUSER default s3cret",
+                                    "ACL SETUSR u >s3cret",
+                                    "ACL SETUSR >s3cret",
+                                    "ACL 'SETUSER u >s3cret'",
+                                    "'ACL SETUSER u >s3cret'",
+                                    "ACL DRYRUN nobody AUTH s3cret",
+                                    "ACL DRYRUN app AUHT s3cret",
+                                    "AUTH s3cret",
+                                    "AUTH app s3cret",
+                                    "AUTH app my s3cret",
+                                    "AUHT app s3cret",
+                                    "HELLO 2 s3cret",
+                                    "HELLO 2 AUTH app s3cret",
+                                    "MIGRATE host 1 k 0 1 AUTH2 app s3cret",
+                                    "CONFIG SET requirepass s3cret",
+                                    "CONFIG SET 'requirepass s3cret' x",
+                                    "CONFIG SET requirepass=s3cret",
+                                    "CONFIG requirepass s3cret",
+                                    "SENTINEL SET kv auth-pass s3cret",
+                                    "PARLEY.ACL SETUSER u >s3cret",
+                                    "PARLEY.CONFIGURE requirepass s3cret"}) {
+    for (const std::size_t client : {0U, 1U}) {
+      const std::string alone = say(client, command);
+      EXPECT_THAT(alone, StartsWith("-")) << command;
+      const std::string queued = say(client, "MULTI; SET app:k 1; " + command + "; EXEC");
+      const std::string logs = say(0, "SLOWLOG GET -1; ACL LOG; COMMANDLOG GET -1 LARGE-REQUEST");
+      for (const std::string& text : {alone, queued, logs, heard(3), submitted})
+        ASSERT_THAT(text, Not(HasSubstr("s3cret"))) << command;
+    }
+  }
+}
+
+TEST_F(UsersTest, TheRecordsOfAScriptOmitThePasswordThatItPassesOn) {
+  say(3, "MONITOR");
+  say(0, R"(EVAL "redis.call('AUTH', ARGV[1])" 0 s3cret) ");
+      say(0, "EVALSHA 00 1 k AUTH s3cret; EVALSHA 00 1 k hello");
+  EXPECT_THAT(heard(3), ::testing::AllOf(Not(HasSubstr("s3cret")), HasSubstr("hello")));
+}
+
+TEST_F(UsersTest, ARefusedChangeOfAUserIsNotSubmitted) {
+  submitted.clear();
+  EXPECT_THAT(say(0, "ACL SETUSER u >secret +gett"), HasSubstr("modifier '+gett': Unknown"));
+  EXPECT_THAT(say(0, "ACL SETUSER default >secret"), HasSubstr("'default' user cannot"));
+  EXPECT_THAT(submitted, Not(HasSubstr("SETUSER")));
+}
+
 TEST_F(UsersTest, RulesCanNameEveryCommandOfThePort) {
   raise_to_version(cluster_version_supported);
   for (const OwnCommand& command : own_commands()) {
