@@ -17,6 +17,36 @@ LONG_LIST = "for i = 1, 700 do redis.call('RPUSH', KEYS[1], i .. string.rep('x',
 UNREPLICATED = "redis.set_repl(redis.REPL_NONE) redis.call('SET', KEYS[1], 'unreplicated')"
 GROUP = "XGROUP CREATE {a}stream g 0; XREADGROUP GROUP g c COUNT 3 STREAMS {a}stream >"
 
+# A key of each type, with about 1.5 MB.
+BUSY_KEYS_BYTES = 9_000_000
+BUSY_KEYS = """redis.call('XGROUP', 'CREATE', 'stream', 'g', '0', 'MKSTREAM')
+for i = 1, 5000 do
+  local value = i .. string.rep('x', 300)
+  redis.call('RPUSH', 'list', value)
+  redis.call('SADD', 'set', value)
+  redis.call('ZADD', 'ranking', i, value)
+  redis.call('HSET', 'hash', i, value)
+  redis.call('XADD', 'stream', i, 'f', value)
+  redis.call('APPEND', 'text', value)
+end"""
+# One round of writes, with its number. None of them needs the whole key to be read again.
+BUSY_WRITES = """RPUSH list r{n} s{n}; LPOP list; LPUSH list l{n}; LMOVE list list LEFT RIGHT;
+LSET list -40 {n}; RPOP list; LTRIM list 1 -1; RPOPLPUSH list list; RPUSH list t{n}; SADD set a{n};
+SPOP set; ZADD ranking {n}.5 z{n}; ZINCRBY ranking 2 z{n}; ZPOPMAX ranking; ZADD ranking 0 y{n};
+ZREMRANGEBYSCORE ranking 0 0; ZADD ranking 0 w{n}; ZREMRANGEBYRANK ranking 30 30; HSET hash f{n} v;
+HINCRBY hash count 1; HDEL hash {n}; XADD stream MAXLEN 5000 * f {n}; XACK stream g {n}-0;
+XREADGROUP GROUP g c COUNT 2 STREAMS stream >; APPEND text {n}; SETRANGE text {n}000 changed;
+SETBIT text {n}777 1; BITFIELD text INCRBY u16 #{n}11 1; EXPIRE text 9999"""
+# Each changes a part that those writes do not name, and keeps the key's length.
+HIDDEN_WRITES = {
+    "list": "LSET list 2500 hidden",
+    "set": "SPOP set; SADD set hidden",
+    "ranking": "ZINCRBY ranking 0.25 2500" + "x" * 300,
+    "hash": "HSET hash 4999 hidden",
+    "stream": "XCLAIM stream g hidden 0 4999-0 FORCE; XACK stream g 4998-0",
+    "text": "SETRANGE text 1400000 hidden",
+}
+
 
 def commands(text: str) -> list[list[str]]:
     return [line.split() for line in text.split(";")]

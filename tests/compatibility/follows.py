@@ -17,6 +17,7 @@ import sys
 import time
 from pathlib import Path
 
+import cut_overs
 from cut_overs import KINDS, SITUATIONS, Situation, commands
 from generated_writes import GeneratedWrites, items
 from notifications import expect
@@ -120,6 +121,19 @@ class Trial(contextlib.ExitStack):
         replica.await_info("master_link_status:up")
         return replica
 
+    def certificate(self, name: str) -> str:
+        """Returns its file. That of its key has the further suffix .key."""
+        pem = str(self.cluster.folder / "source.pem")
+        openssl = str(program_of(self.build, self.product).with_name("openssl"))
+        subprocess.run(
+            [openssl, "req", "-x509", "-nodes"]
+            + ["-newkey", "rsa:2048", "-subj", "/CN=source", "-addext", f"subjectAltName={name}"]
+            + ["-keyout", f"{pem}.key", "-out", pem],
+            check=True,
+            capture_output=True,
+        )
+        return pem
+
     def source(self, kind: str) -> list[Server]:
         """The shards of a source of one of the KINDS."""
         if kind == "sharded":
@@ -135,15 +149,7 @@ class Trial(contextlib.ExitStack):
             expect(ask(server.port, "ACL SETUSER mover on >word ~* +@all -client"), "OK")
             server.address = [f"redis://mover:word@{HOST}:{server.port}"]
         if kind == "TLS":
-            pem, port = str(server.folder / "server.pem"), server.reserve_port()
-            openssl = str(Path(server.program).with_name("openssl"))
-            subprocess.run(
-                [openssl, "req", "-x509", "-newkey", "rsa:2048"]
-                + ["-nodes", "-subj", "/CN=source", "-addext", f"subjectAltName=IP:{HOST}"]
-                + ["-keyout", f"{pem}.key", "-out", pem],
-                check=True,
-                capture_output=True,
-            )
+            pem, port = self.certificate(f"IP:{HOST}"), server.reserve_port()
             files = f"tls-cert-file {pem} tls-key-file {pem}.key tls-auth-clients no"
             expect(ask(server.port, f"CONFIG SET {files} tls-port {port}"), "OK")
             server.address = [f"rediss://{HOST}:{port}", "--source-ca", pem]
@@ -169,6 +175,14 @@ class Trial(contextlib.ExitStack):
             or re.search(r"^ready for|; the cut-over will read all", self.log.read_text(), re.M),
             seconds,
         )
+
+    def readiness(self) -> str:
+        """The last line that says whether the cut-over can begin."""
+        return "".join(re.findall(r".*ready for the cut-over.*", self.log.read_text())[-1:])
+
+    def await_readiness(self, pattern: str) -> None:
+        wait_until(pattern, lambda: self.follower.poll() or re.search(pattern, self.readiness()))
+        expect(self.follower.poll(), None)
 
     def finish(self, status: int = 0, text: str = "are equal") -> None:
         self.follower.send_signal(signal.SIGINT)
@@ -276,6 +290,7 @@ def a_stale_replica_is_never_equal(trial: Trial) -> None:
     replica = trial.replica_of(primary)
     expect(ask(primary.port, "CONFIG SET requirepass unknown"), "OK")
     trial.follow(replica)
+    trial.await_readiness("^not ready.*primary cannot confirm")
     trial.finish(3, "primary cannot confirm")
     trial.follow(replica)
     primary.kill(0)
@@ -375,6 +390,174 @@ def users_and_settings_are_copied_or_named(trial: Trial) -> None:
     ask(trial.port, 'CONFIG SET notify-keyspace-events ""')
 
 
+class BusySource:
+    """A primary with a large key of each type, all of which are written to in every round."""
+
+    def __init__(self, trial: Trial) -> None:
+        self.trial, self.server, self.rounds = trial, trial.server(), 0
+        expect(pipeline(self.server.port, [["EVAL", cut_overs.BUSY_KEYS, "0"]]), [None])
+        self.is_scripted = False
+
+    def script(self, writes: list[list[str]], prefix: str = "") -> None:
+        calls = "".join("redis.call('{}') ".format("', '".join(words)) for words in writes)
+        expect(pipeline(self.server.port, [["EVAL", prefix + calls, "0"]]), [None])
+
+    def write(self) -> None:
+        self.rounds += 1
+        writes = commands(cut_overs.BUSY_WRITES.format(n=self.rounds % 999 + 1))
+        if self.is_scripted:
+            # The stream has other commands in their place, which makes the import doubt it.
+            self.script([words for words in writes if words[0] not in ("XREADGROUP", "XACK")])
+        else:
+            replies = pipeline(self.server.port, writes)
+            expect([reply for reply in replies if str(reply).startswith("-")], [])
+
+    def write_until(self, pattern: str) -> None:
+        def has_said() -> object:
+            self.write()
+            return self.trial.follower.poll() or re.search(pattern, self.trial.readiness())
+
+        wait_until(pattern, has_said)
+
+    def follow(self) -> None:
+        self.trial.follow(self.server)
+        self.write_until("^ready")
+
+    def cut_over(self) -> int:
+        """Returns the bytes that were read in the outage."""
+
+        def sent() -> int:
+            statistics = str(ask(self.server.port, "INFO stats"))
+            return int(re.findall(r"total_net_output_bytes:(\d+)", statistics)[0])
+
+        before = sent()
+        self.write()
+        expect(ask(self.server.port, "CLIENT PAUSE 3600000 WRITE"), "OK")
+        self.trial.finish()
+        read = sent() - before
+        expected = content(self.server.port, with_groups=True)
+        found = content(self.trial.port, with_groups=True)
+        expect([key for key in found | expected if found.get(key) != expected.get(key)], [])
+        return read
+
+
+def busy_large_keys_are_not_read_in_the_outage(trial: Trial) -> None:
+    for is_scripted in (False, True):
+        source = BusySource(trial)
+        source.is_scripted = is_scripted
+        source.follow()
+        for _ in range(20):
+            source.write()
+        if (read := source.cut_over()) > cut_overs.BUSY_KEYS_BYTES / 6:
+            raise AssertionError(f"the cut-over read {read} bytes:\n{trial.log.read_text()}")
+
+
+def unreplicated_writes_to_busy_large_keys_are_copied(trial: Trial) -> None:
+    source = BusySource(trial)
+    source.follow()
+    hidden = commands(";".join(cut_overs.HIDDEN_WRITES.values()))
+    source.script(hidden, "redis.set_repl(redis.REPL_NONE) ")
+    source.cut_over()
+
+
+def writes_to_busy_large_keys_of_the_cluster_are_named(trial: Trial) -> None:
+    source = BusySource(trial)
+    source.follow()
+    pipeline(trial.port, commands(";".join(cut_overs.HIDDEN_WRITES.values())))
+    source.write()
+    trial.finish(1, "differ")
+    named = re.findall(r"^key '(\w+)'", trial.log.read_text(), re.M)
+    expect(sorted(named), sorted(cut_overs.HIDDEN_WRITES))
+
+
+def a_difference_in_a_busy_key_withdraws_ready(trial: Trial) -> None:
+    source = BusySource(trial)
+    for write, key in (("HSET hash 4999 hidden", "hash"), ("INCR small", "small")):
+        source.follow()
+        ask(trial.port, write)
+
+        def has_withdrawn(key: str = key) -> object:
+            ask(source.server.port, "INCR small")
+            source.write()
+            return re.search(f"ready.*key '{key}'.*stop any other client", trial.readiness())
+
+        wait_until("ready is withdrawn", has_withdrawn)
+        trial.follower.kill()
+
+
+def fill_with_small_keys(source: Server, first: int, count: int) -> None:
+    script = f"for i = {first}, {first + count - 1} do redis.call('SET', '_' .. i, 'x') end"
+    expect(pipeline(source.port, [["EVAL", script, "0"]]), [None])
+
+
+def ready_needs_room_in_the_cluster(trial: Trial) -> None:
+    cluster = Parley(trial.build).with_resp('memory_quota = "2MiB"')
+    with running(cluster), Trial(cluster, trial.build, trial.product) as small:
+        source = small.server()
+        small.follow(source)
+        small.await_readiness("^ready")
+        fill_with_small_keys(source, 0, 19_500)
+        small.await_readiness("ready.*too little of the quota of 2 MiB; raise memory_quota")
+        expect(ask(source.port, "FLUSHALL"), "OK")
+        small.await_readiness("^ready")
+        cache = "CONFIG SET maxmemory-databases 0 maxmemory-policy allkeys-lru"
+        expect(ask(small.port, cache), "OK")
+        for first in range(0, 25_000, 1000):
+            fill_with_small_keys(source, first, 1000)
+        small.await_readiness("the cluster has evicted keys.*raise memory_quota.*--replace")
+        small.finish(1, "is missing in the cluster")
+
+
+def evictions_of_the_source_are_followed(trial: Trial) -> None:
+    for kind in ("primary", "no PSYNC"):
+        source = trial.source(kind)[0]
+        fill_with_small_keys(source, 0, 20_000)
+        trial.follow(source)
+        trial.await_ready()
+        used = int(re.findall(r"used_memory:(\d+)", str(ask(source.port, "INFO memory")))[0])
+        limit = f"CONFIG SET maxmemory-policy allkeys-random maxmemory {used - 400_000}"
+        expect(ask(source.port, limit), "OK")
+        wait_until("it evicts", lambda: ask(source.port, "DBSIZE") != "20000")
+        expect(ask(source.port, "CLIENT PAUSE 3600000 WRITE"), "OK")
+        trial.finish()
+        expect(ask(trial.port, "DBSIZE"), ask(source.port, "DBSIZE"))
+
+
+def a_source_may_demand_a_certificate_and_announce_addresses(trial: Trial) -> None:
+    pem = trial.certificate("DNS:localhost")
+    files = f"tls-cert-file {pem} tls-key-file {pem}.key tls-ca-cert-file {pem}"
+    shards = trial.source("sharded")
+    ports = [shard.reserve_port() for shard in shards]
+    for shard, port in zip(shards, ports):
+        expect(ask(shard.port, f"CONFIG SET {files} tls-port {port}"), "OK")
+        pipeline(shard.port, [["SET", f"k{index}", "1"] for index in range(20)])
+    cli = [str(program_of(trial.build, trial.product).with_name("redis-cli")), "--tls"]
+    cli += ["--cacert", pem, "--cert", pem, "--key", f"{pem}.key", "-p", str(ports[0])]
+    slots = [*cli, "CLUSTER", "SLOTS"]
+    wait_until("it knows both ports", lambda: b"%d" % ports[1] in subprocess.check_output(slots))
+    source = shards[0]
+    source.address = [f"rediss://localhost:{ports[0]}"]
+    for options in (
+        ["--source-ca", pem],
+        ["--source-cert", pem, "--source-key", f"{pem}.key"],
+        ["--source-server-name", "localhost"],
+    ):
+        trial.follow(source)
+        expect(trial.follower.wait(120) != 0 and options[0] in trial.log.read_text(), True)
+        source.address += options
+    trial.follow(source)
+    trial.finish(0, "are equal: 20 keys")
+
+
+SLOW_CHECKS = [
+    a_source_may_demand_a_certificate_and_announce_addresses,
+    busy_large_keys_are_not_read_in_the_outage,
+    unreplicated_writes_to_busy_large_keys_are_copied,
+    writes_to_busy_large_keys_of_the_cluster_are_named,
+    a_difference_in_a_busy_key_withdraws_ready,
+    ready_needs_room_in_the_cluster,
+    evictions_of_the_source_are_followed,
+]
 CHECKS = [
     users_and_settings_are_copied_or_named,
     writes_of_other_clients_to_the_cluster_are_named,
@@ -408,7 +591,7 @@ def main() -> int:
     parser.add_argument("--build", type=Path, default=Path("build"))
     parser.add_argument("--first-seed", type=int, default=0, help="above 0: omit the fixed checks")
     parser.add_argument("--seeds", type=int, default=200)
-    parser.add_argument("--all-rows", action="store_true", help="of the table of cut-overs")
+    parser.add_argument("--all-rows", action="store_true", help="of the cut-overs, and slow checks")
     options = parser.parse_args()
     if not all(program_of(options.build, product).exists() for product in PRODUCTS):
         print("SKIPPED: Redis 8 or Valkey 9 is missing; ./dev test --all installs them "
@@ -416,7 +599,8 @@ def main() -> int:
         return 3
     cluster = Parley(options.build).like_valkey()
     with running(cluster):
-        for check in CHECKS if options.first_seed == 0 else []:
+        checks = CHECKS + (SLOW_CHECKS if options.all_rows else [])
+        for check in checks if options.first_seed == 0 else []:
             print(check.__name__.replace("_", " "), flush=True)
             with Trial(cluster, options.build, "valkey") as trial:
                 check(trial)

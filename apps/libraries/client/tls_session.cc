@@ -41,6 +41,22 @@ TlsTrust load_trust(const Tls& options) {
   return {context, options.server_name};
 }
 
+std::string use_certificate(const TlsTrust& trust, const std::string& certificate_file,
+                            const std::string& key_file) {
+  SSL_CTX* const context = trust.context.get();
+  ERR_clear_error();
+  // OpenSSL would otherwise ask the terminal for the passphrase of an encrypted key.
+  SSL_CTX_set_default_passwd_cb(context, [](char*, int, int, void*) { return -1; });
+  if (SSL_CTX_use_certificate_chain_file(context, certificate_file.c_str()) != 1)
+    return "cannot read a certificate from '" + certificate_file + "': " + take_openssl_error();
+  if (SSL_CTX_use_PrivateKey_file(context, key_file.c_str(), SSL_FILETYPE_PEM) != 1 ||
+      SSL_CTX_check_private_key(context) != 1) {
+    return "cannot read the unencrypted key of that certificate from '" + key_file +
+           "': " + take_openssl_error();
+  }
+  return {};
+}
+
 TlsSession::TlsSession(const TlsTrust& trust, const std::string& host)
     : ssl_(SSL_new(trust.context.get()), SSL_free) {
   SSL* const ssl = ssl_.get();

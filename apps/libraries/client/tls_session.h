@@ -23,6 +23,9 @@ struct TlsTrust {
 };
 
 TlsTrust load_trust(const Tls& options);
+/// Makes later sessions present this certificate chain. Both files are PEM. Returns the error.
+std::string use_certificate(const TlsTrust& trust, const std::string& certificate_file,
+                            const std::string& key_file);
 
 class TlsSession {
  public:

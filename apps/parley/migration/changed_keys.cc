@@ -8,6 +8,8 @@ namespace {
 constexpr std::size_t changed_keys_max = 4'000'000;
 constexpr std::size_t changed_keys_page = 500;
 constexpr Duration changed_keys_aging = 400ms;
+/// Without this, a difference in a busy key would show only at the cut-over.
+constexpr Duration busy_keys_interval = 10s;
 
 }  // namespace
 
@@ -39,6 +41,9 @@ void ChangedKeys::age() {
   aged_at_ = FollowClock::now();
   due_.merge(older_);
   older_.swap(recent_);
+  if (aged_at_ < all_due_at_) return;
+  all_due_at_ = aged_at_ + busy_keys_interval;
+  make_due();
 }
 
 void ChangedKeys::make_due() {

@@ -2,7 +2,7 @@
 //
 // The keys that must be compared again. A name stands for the keys of that name in all databases,
 // because the servers report no database, and MOVE and COPY involve two. A name becomes due once it
-// has been left alone for a while, so that a key which changes constantly is not read constantly.
+// has been left alone for a while, so that a key which changes constantly is read only rarely.
 #pragma once
 
 #include <chrono>
@@ -29,7 +29,7 @@ class ChangedKeys {
   bool take_all() { return std::exchange(has_all_, false); }
   /// Removes and returns a page of the names that are due.
   Words take_due();
-  /// Makes the names due that have not changed for about a second.
+  /// Makes the names due that have not changed for about a second, and all every ten seconds.
   void age();
   void make_due();
 
@@ -40,6 +40,7 @@ class ChangedKeys {
   std::unordered_set<std::string> older_;
   std::unordered_set<std::string> due_;
   FollowClock::time_point aged_at_;
+  FollowClock::time_point all_due_at_;
 };
 
 }  // namespace parley::migration

@@ -137,7 +137,8 @@ int ClusterCopy::send_batch() {
   bool has_sent = false;
   const Status sent = batch_.send([&](std::span<const RedisWrite> commands) {
     has_sent = true;
-    return commit(commands);
+    return large_keys_.commit(commands,
+                              [&](std::span<const RedisWrite> all) { return commit(all); });
   });
   if (sent && has_sent) refusals_ = 0;
   if (sent) return exit_code::ok;

@@ -5,8 +5,8 @@
 // is applied once across failovers of the cluster.
 #pragma once
 
+#include "apps/parley/migration/large_keys.h"
 #include "apps/parley/migration/source_servers.h"
-#include "apps/parley/migration/write_batch.h"
 
 namespace parley::migration {
 
@@ -17,6 +17,7 @@ class ClusterCopy {
 
   RedisMirror& mirror() { return mirror_; }
   WriteBatch& batch() { return batch_; }
+  LargeKeys& large_keys() { return large_keys_; }
   const client::Options& cluster() const { return cluster_; }
 
   // These return the exit code, after printing why it is not 0.
@@ -40,6 +41,7 @@ class ClusterCopy {
   bool has_imported_ = false;
   RedisMirror mirror_;
   WriteBatch batch_{mirror_};
+  LargeKeys large_keys_{mirror_};
   int refusals_ = 0;  ///< Of batches, in a row.
 };
 

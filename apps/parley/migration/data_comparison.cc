@@ -14,6 +14,7 @@ constexpr int key_readings_max = 8;
 constexpr Duration key_reading_pause = 10ms;
 constexpr Duration comparison_slice = 100ms;
 constexpr Duration comparison_rest = 1s;
+constexpr Duration cluster_check_interval = 1s;
 /// Keys that expire keep changing after the last write, so there may always be more to compare.
 constexpr int final_rounds_max = 3;
 
@@ -39,6 +40,13 @@ Words keys_absent_in(RedisConnection& server, const Words& keys) {
   return absent;
 }
 
+/// With `may_expire`, a difference counts only if an expiry during the reads cannot explain it.
+bool is_outdated(const KeyContent& mirrored, const KeyContent& theirs, bool may_expire) {
+  if (!theirs.error.empty()) return false;
+  if (!may_expire) return mirrored != theirs;
+  return theirs.type != "none" && theirs.deadline.ms >= -1 && theirs.deadline != mirrored.deadline;
+}
+
 }  // namespace
 
 void DataComparison::give_up_if_same(const DataComparison& previous) {
@@ -51,16 +59,22 @@ void DataComparison::give_up_if_same(const DataComparison& previous) {
   }
 }
 
-DataComparer::DataComparer(SourceServers& source, RedisMirror& mirror,
-                           const client::Options& cluster, bool has_stream)
+DataComparer::DataComparer(SourceServers& source, ClusterCopy& copy, bool has_stream)
     : source_(source),
-      mirror_(mirror),
-      nodes_(cluster),
+      mirror_(copy.mirror()),
+      large_(copy.large_keys()),
+      nodes_(copy.cluster()),
       has_stream_(has_stream),
-      watch_(source, cluster, has_stream) {}
+      watch_(source, copy.cluster(), has_stream) {}
 
-bool DataComparer::is_ready() const {
+bool DataComparer::has_compared_all() const {
   return watch_.status() && !watch_.changed().has_all() && scans_.empty() && !has_backlog_;
+}
+
+std::string DataComparer::obstacle() const {
+  if (!forbidden_.empty())
+    return forbidden_.begin()->second + "; let the source's user read all keys";
+  return cluster_check_.obstacle(damaged_.empty() ? "" : damaged_.begin()->second);
 }
 
 std::string DataComparer::progress() const {
@@ -68,8 +82,15 @@ std::string DataComparer::progress() const {
     return "the cut-over will read all keys (" + watch_.status().error().message + ")";
   if (watch_.changed().has_all()) return "comparing all keys";
   if (!scans_.empty()) return fmt::format("comparing all keys, {} so far", scanned_);
-  std::string line = quantity(watch_.changed().size() + outdated_.size(), "key") + " to compare";
+  std::size_t count = watch_.changed().size() + outdated_.size();
+  for (const auto& [database, name] : large_.waiting())
+    count += watch_.changed().contains(name) ? 0U : 1U;
+  std::string line = quantity(count, "key") + " to compare";
   if (!unequal_.empty()) line += ", " + quantity(unequal_.size(), "key differs", "keys differ");
+  if (const auto whole = large_.key_to_read_whole()) {
+    line += fmt::format("; a cut-over now would read all of the large {} ({})",
+                        key_description(whole->first), whole->second);
+  }
   return line;
 }
 
@@ -86,15 +107,23 @@ void DataComparer::connect() {
   cluster_ = connect_to_cluster(nodes_);
 }
 
+void DataComparer::check_cluster() {
+  if (FollowClock::now() < checks_at_) return;
+  connect();
+  cluster_check_.update(*cluster_, mirror_);
+  checks_at_ = FollowClock::now() + cluster_check_interval;
+}
+
 bool DataComparer::compare_some() {
+  check_cluster();
   const FollowClock::time_point began = FollowClock::now();
   // Without reports, a comparison saves nothing later. It then only serves to find what to copy.
   if (began < rests_until_ || (!watch_.status() && has_stream_)) return false;
   if (!watch_.status() && scans_.empty()) watch_.changed().add_all();
   watch_.changed().age();
-  if (is_ready() && watch_.changed().size() == 0) return false;
+  if (has_compared_all() && watch_.changed().size() == 0 && !large_.next_due()) return false;
   connect();
-  const bool was_ready = is_ready();
+  const bool was_ready = has_compared_all();
   bool has_worked = false;
   while (goes_on() && FollowClock::now() < began + comparison_slice && compare_page())
     has_worked = true;
@@ -140,12 +169,13 @@ void DataComparer::finish_keys() {
   ChangedKeys& changed = watch_.changed();
   for (const std::string& name : std::exchange(unequal_, {})) changed.add(name);
   for (const auto& [key, fingerprint] : std::exchange(outdated_, {})) changed.add(key.second);
+  for (const auto& [database, name] : large_.waiting()) changed.add(name);
   ProgressLine line{"comparing both sides"};
   for (int round = 0; round < final_rounds_max && unequal_.empty() && goes_on(); ++round) {
     watch_.collect();
     if (!watch_.status()) changed.add_all();
     changed.make_due();
-    if (is_ready() && changed.size() == 0) return;
+    if (has_compared_all() && changed.size() == 0) return;
     while (goes_on() && compare_page()) line.update(progress());
     if (!watch_.status()) return;
   }
@@ -157,13 +187,23 @@ bool DataComparer::compare_page() {
     begin_scans();
   } else if (!scans_.empty()) {
     continue_scan();
-  } else if (const Words names = watch_.changed().take_due(); !names.empty()) {
-    compare_names(names);
   } else {
-    has_backlog_ = false;
-    return false;
+    // Both take turns, so that neither keeps the other waiting.
+    const std::optional<DatabaseKey> large = result_ ? std::nullopt : large_.next_due();
+    if (large) advance_large_key(*large);
+    const Words names = watch_.changed().take_due();
+    if (!names.empty()) compare_names(names);
+    if (names.empty() && (result_ || !large_.has_new_key())) has_backlog_ = false;
+    return large || !names.empty();
   }
   return true;
+}
+
+void DataComparer::advance_large_key(const DatabaseKey& key) {
+  select(key.first);
+  if (large_.advance({source_[0], *cluster_, source_.has_exact_deadlines()}, key)) return;
+  compare_whole({key.second});
+  if (!goes_on()) watch_.changed().add(key.second);
 }
 
 /// The number of keys of each database that has some.
@@ -197,7 +237,10 @@ void DataComparer::begin_scans() {
   scans_.clear();
   scanned_ = 0;
   has_backlog_ = true;
+  large_.clear();
   unequal_.clear();
+  damaged_.clear();
+  forbidden_.clear();
   outdated_.clear();
   for (const std::int64_t database : used_databases()) {
     scans_.push_back({database});
@@ -222,7 +265,14 @@ void DataComparer::continue_scan() {
 
 void DataComparer::compare_names(const Words& names) {
   for (const std::string& name : names) unequal_.erase(name);
-  for (const std::int64_t database : used_databases()) {
+  std::set<std::int64_t> databases = used_databases();
+  // A database that has become empty may have held a key that differed.
+  for (const auto* keys : {&damaged_, &forbidden_}) {
+    for (auto at = keys->begin(); at != keys->end();
+         at = keys->lower_bound({at->first.first + 1, ""}))
+      databases.insert(at->first.first);
+  }
+  for (const std::int64_t database : databases) {
     select(database);
     compare_keys(names);
   }
@@ -231,6 +281,22 @@ void DataComparer::compare_names(const Words& names) {
 }
 
 void DataComparer::compare_keys(const Words& keys) {
+  Words whole;
+  for (const std::string& key : keys) {
+    if (!compares_in_parts(key)) whole.push_back(key);
+  }
+  compare_whole(whole);
+}
+
+bool DataComparer::compares_in_parts(const std::string& key) {
+  const DatabaseKey named{database_, key};
+  if (!has_stream_ || !watch_.status() || damaged_.contains(named) || forbidden_.contains(named))
+    return false;
+  if (!result_) return large_.take(named);
+  return large_.is_equal({source_[0], *cluster_, source_.has_exact_deadlines()}, named);
+}
+
+void DataComparer::compare_whole(const Words& keys) {
   std::map<std::size_t, Words> by_shard;
   for (const std::string& key : keys) by_shard[source_.shard_of(key)].push_back(key);
   for (auto& [shard, left] : by_shard) {
@@ -250,10 +316,13 @@ Words DataComparer::compare_once(RedisConnection& server, const Words& keys, boo
   for (std::size_t i = 0; i < keys.size() && goes_on(); ++i) {
     if (theirs[i].type == "stream") watch_.on_stream(keys[i]);
     if (theirs[i] == ours[i] && ours[i].error.empty()) {
-      if (!copied_.empty()) copied_.erase({database_, keys[i]});
+      const DatabaseKey key{database_, keys[i]};
+      copied_.erase(key);
+      damaged_.erase(key);
+      forbidden_.erase(key);
     } else if (!result_) {
       postpone(keys[i], theirs[i], ours[i]);
-    } else if (is_outdated(keys[i], theirs[i],
+    } else if (is_outdated(mirrored(keys[i]), theirs[i],
                            !is_last && (theirs[i].is_expiring() || ours[i].is_expiring()))) {
       unequal_.insert(keys[i]);
       result_->outdated[{database_, keys[i]}] = theirs[i].fingerprint();
@@ -266,23 +335,29 @@ Words DataComparer::compare_once(RedisConnection& server, const Words& keys, boo
   return undecided;
 }
 
-/// With `may_expire`, a difference counts only if an expiry during the reads cannot explain it.
-bool DataComparer::is_outdated(const std::string& key, const KeyContent& theirs, bool may_expire) {
-  if (!theirs.error.empty()) return false;
+KeyContent DataComparer::mirrored(const std::string& key) {
   MirrorPipeline mirror{mirror_, database_};
-  const KeyContent mirrored = std::move(read_key_contents(mirror, {key}, true).front());
-  if (!may_expire) return mirrored != theirs;
-  return theirs.type != "none" && theirs.deadline.ms >= -1 && theirs.deadline != mirrored.deadline;
+  return std::move(read_key_contents(mirror, {key}, true).front());
 }
 
 /// While the source is in use, a difference usually means that a write has not arrived yet.
 void DataComparer::postpone(const std::string& key, const KeyContent& theirs,
                             const KeyContent& ours) {
   const bool may_expire = theirs.is_expiring() || ours.is_expiring();
-  const auto copied = copied_.find({database_, key});
+  const DatabaseKey named{database_, key};
+  const KeyContent sent = mirrored(key);
+  damaged_.erase(named);
+  forbidden_.erase(named);
+  // The cluster has all writes of the mirror, so no lag explains a difference between those two.
+  if (sent != ours && sent.error.empty() && ours.error.empty() && !sent.is_expiring() &&
+      !ours.is_expiring())
+    damaged_[named] = fmt::format("{} {}", key_description(named), difference_between(sent, ours));
+  if (theirs.error.find(": NOPERM") != std::string::npos)
+    forbidden_[named] = key_description(named) + " cannot be read at the source";
+  const auto copied = copied_.find(named);
   const bool was_copied = copied != copied_.end() && copied->second == theirs.fingerprint();
-  if (!was_copied && is_outdated(key, theirs, may_expire)) {
-    outdated_[{database_, key}] = theirs.fingerprint();
+  if (!was_copied && is_outdated(sent, theirs, may_expire)) {
+    outdated_[named] = theirs.fingerprint();
   } else if (may_expire || !theirs.error.empty() || !ours.error.empty()) {
     watch_.changed().add(key);
   } else {
@@ -305,9 +380,7 @@ void DataComparer::report(const std::string& key, const KeyContent& theirs,
 void DataComparer::compare_libraries() {
   const std::set<std::string> theirs = source_.libraries();
   if (theirs == libraries_of(*cluster_)) return;
-  MirrorPipeline mirror{mirror_, 0};
-  mirror.send({"FUNCTION", "LIST", "WITHCODE"});
-  result_->has_outdated_libraries = theirs != libraries_in(mirror.read_reply());
+  result_->has_outdated_libraries = theirs != mirror_.libraries();
   if (!result_->has_outdated_libraries) result_->differences.emplace_back(libraries_differ);
 }
 

@@ -6,8 +6,8 @@
 #pragma once
 
 #include "apps/parley/migration/change_watch.h"
-#include "apps/parley/migration/key_content.h"
-#include "apps/parley/migration/redis_mirror.h"
+#include "apps/parley/migration/cluster_check.h"
+#include "apps/parley/migration/cluster_copy.h"
 
 namespace parley::migration {
 
@@ -29,8 +29,7 @@ struct DataComparison {
 class DataComparer {
  public:
   /// The references outlive it. `has_stream` is that of ChangeWatch.
-  DataComparer(SourceServers& source, RedisMirror& mirror, const client::Options& cluster,
-               bool has_stream);
+  DataComparer(SourceServers& source, ClusterCopy& copy, bool has_stream);
 
   ChangeWatch& watch() { return watch_; }
   /// Compares keys for about a tenth of a second. False: there was nothing to do.
@@ -43,7 +42,10 @@ class DataComparer {
   Result<DataComparison> finish();
 
   /// Whether `finish` would read only the keys that have changed lately.
-  bool is_ready() const;
+  bool has_compared_all() const;
+  /// Why `finish` would fail although the writes have stopped, with the remedy; empty if nothing is
+  /// known.
+  std::string obstacle() const;
   std::string progress() const;
 
  private:
@@ -57,7 +59,9 @@ class DataComparer {
   bool goes_on() const;
   void connect();
   void finish_keys();
+  void check_cluster();
   bool compare_page();
+  void advance_large_key(const DatabaseKey& key);
   std::map<std::int64_t, std::uint64_t> cluster_databases();
   std::set<std::int64_t> used_databases();
   void select(std::int64_t database);
@@ -65,14 +69,17 @@ class DataComparer {
   void continue_scan();
   void compare_names(const Words& names);
   void compare_keys(const Words& keys);
+  bool compares_in_parts(const std::string& key);
+  void compare_whole(const Words& keys);
   Words compare_once(RedisConnection& server, const Words& keys, bool is_last);
-  bool is_outdated(const std::string& key, const KeyContent& theirs, bool may_expire);
+  KeyContent mirrored(const std::string& key);
   void postpone(const std::string& key, const KeyContent& theirs, const KeyContent& ours);
   void report(const std::string& key, const KeyContent& theirs, const KeyContent& ours);
   void compare_libraries();
 
   SourceServers& source_;
   RedisMirror& mirror_;
+  LargeKeys& large_;
   client::Options nodes_;
   bool has_stream_;
   ChangeWatch watch_;
@@ -83,6 +90,12 @@ class DataComparer {
   bool has_backlog_ = false;  ///< Of the keys that have changed during the scans.
   /// They differed when they were last read, so `finish` reads them again.
   std::set<std::string> unequal_;
+  /// The keys in which the cluster differs from the mirror, so that the follow will not repair
+  /// them, and those that the source does not let its user read. Each has a description.
+  std::map<DatabaseKey, std::string> damaged_;
+  std::map<DatabaseKey, std::string> forbidden_;
+  ClusterCheck cluster_check_;
+  FollowClock::time_point checks_at_;
   std::map<DatabaseKey, std::size_t> outdated_;
   /// The fingerprints with which keys were taken as outdated, until they are found equal.
   std::map<DatabaseKey, std::size_t> copied_;

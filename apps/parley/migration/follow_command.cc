@@ -20,9 +20,15 @@ namespace {
 Result<RedisAddress> source_address(const std::string& url, const FollowOptions& options) {
   Result<RedisAddress> source = parse_redis_url(url);
   if (!source) return source;
-  if (!options.ca_file.empty() && !source->tls)
-    return Error{ErrorCode::Configuration, "--source-ca needs a rediss:// URL"};
-  if (source->tls) source->tls->ca_file = options.ca_file;
+  for (const auto& [option, value] : {std::pair{"--source-ca", options.ca_file},
+                                      std::pair{"--source-server-name", options.server_name},
+                                      std::pair{"--source-cert", options.certificate_file}}) {
+    if (!value.empty() && !source->tls)
+      return Error{ErrorCode::Configuration, std::string{option} + " needs a rediss:// URL"};
+  }
+  if (source->tls) source->tls = client::Tls{options.ca_file, options.server_name};
+  source->certificate_file = options.certificate_file;
+  source->key_file = options.key_file;
   if (!options.password_file.empty()) {
     const Result<std::string> password =
         read_password_file(options.password_file, "--source-password-file");
@@ -93,7 +99,7 @@ int follow_server(const ObjectRequest& request, const std::string& url,
                       std::back_inserter(differences));
     return differences;
   };
-  warn_of(check_source(*servers, *cluster));
+  warn_of(check_source(served, *servers, *cluster));
   warn_of(reconcile(false));
   servers.reset();  // The followers open their own connections.
   ClusterCopy copy{served, *cluster, replace};

@@ -9,8 +9,11 @@
 namespace parley::migration {
 
 struct FollowOptions {
-  std::string password_file{};  ///< Of the source, like `ca_file`.
+  std::string password_file{};  ///< Of the source, like the next four.
   std::string ca_file{};
+  std::string server_name{};
+  std::string certificate_file{};
+  std::string key_file{};
   std::string until_idle{};  ///< A duration; empty: until a signal.
 };
 

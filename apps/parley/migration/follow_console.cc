@@ -31,8 +31,20 @@ void FollowConsole::say(const std::string& line) {
   if (std::exchange(last_line_, line) != line) fmt::print(stderr, "{}\n", line);
 }
 
-void FollowConsole::show_progress(const std::string& lag, const DataComparer& comparer) {
-  if (std::exchange(was_ready_, comparer.is_ready()) != comparer.is_ready()) {
+void FollowConsole::show_obstacle(const std::string& obstacle) {
+  if (!was_ready_ && FollowClock::now() < repeats_at_) return;
+  repeats_at_ = FollowClock::now() + 5s;
+  say(fmt::format("{} ready for the cut-over: {}",
+                  std::exchange(was_ready_, false) ? "no longer" : "not", obstacle));
+}
+
+void FollowConsole::show_progress(const std::string& lag, const DataComparer& comparer,
+                                  std::string obstacle) {
+  if (obstacle.empty()) obstacle = comparer.obstacle();
+  if (!obstacle.empty()) {
+    show_obstacle(obstacle);
+  } else if (std::exchange(was_ready_, comparer.has_compared_all()) !=
+             comparer.has_compared_all()) {
     say(was_ready_ ? "ready for the cut-over: all keys have been compared"
                    : "no longer ready for the cut-over: all keys must be compared again");
   }

@@ -25,7 +25,11 @@ class FollowConsole {
   /// Prints the line unless it repeats the previous one.
   void say(const std::string& line);
   /// Prints at most one line in a second, and says when the cut-over can begin.
-  void show_progress(const std::string& lag, const DataComparer& comparer);
+  /// `obstacle` is one that the comparer cannot know of.
+  void show_progress(const std::string& lag, const DataComparer& comparer,
+                     std::string obstacle = {});
+  /// Says why the cut-over would fail now, and repeats that now and then while it is called.
+  void show_obstacle(const std::string& obstacle);
   /// Returns the exit code.
   int report(const Result<DataComparison>& compared) const;
 
@@ -35,6 +39,7 @@ class FollowConsole {
   Reconcile on_end_;
   std::string last_line_;
   FollowClock::time_point shown_at_;
+  FollowClock::time_point repeats_at_;
   bool was_ready_ = false;
 };
 

@@ -60,7 +60,7 @@ Result<RedisAddress> parse_redis_url(std::string_view url) {
   if (scheme_size == std::string_view::npos) return malformed;
   const std::string_view scheme = url.substr(0, scheme_size);
   url.remove_prefix(scheme_size + separator.size());
-  RedisAddress address;
+  RedisAddress address{.is_source = true};
   if (const std::size_t at = url.rfind('@');
       at != std::string_view::npos && !url.starts_with('/')) {
     const std::string_view login = url.substr(0, at);
@@ -138,6 +138,12 @@ RedisConnection::RedisConnection(const RedisAddress& address, const std::atomic<
   if (status_ && address.tls) {
     const client::TlsTrust trust = client::load_trust(*address.tls);
     if (!trust.error.empty()) fail(ErrorCode::Configuration, trust.error);
+    if (status_ && !address.certificate_file.empty()) {
+      const std::string error =
+          client::use_certificate(trust, address.certificate_file, address.key_file);
+      if (!error.empty()) fail(ErrorCode::Configuration, error);
+    }
+    awaits_source_tls_ = address.is_source;
     if (status_)
       tls_.emplace(trust, client::parse_endpoint(place_).value_or(client::Endpoint{}).host);
   }
@@ -180,6 +186,21 @@ void RedisConnection::fail_with_reply(const std::string& command, const std::str
        command + " was refused: " + error.substr(0, error.find(", with args")));
 }
 
+void RedisConnection::fail_transport(const std::string& cause) {
+  const bool is_rejected = tls_ && tls_->certificate_rejected();
+  const char* advice = "";
+  if (awaits_source_tls_ && !is_rejected) {
+    advice =
+        "; if the server demands a client certificate, pass one that it trusts with --source-cert "
+        "and --source-key";
+  } else if (awaits_source_tls_) {
+    advice = cause.ends_with("mismatch")
+                 ? "; pass the name in its certificate with --source-server-name"
+                 : "; pass the certificates to trust with --source-ca";
+  }
+  fail(is_rejected ? ErrorCode::Configuration : ErrorCode::Unavailable, cause + advice);
+}
+
 void RedisConnection::send(const Words& words) {
   requests_ += client::encode_request({words.begin(), words.end()});
 }
@@ -189,7 +210,7 @@ void RedisConnection::flush() {
   if (!tls_) {
     unsent_ += std::exchange(requests_, {});
   } else if (!tls_->exchange({}, requests_, received_, unsent_)) {
-    return fail(ErrorCode::Unavailable, tls_->error());
+    return fail_transport(tls_->error());
   }
   const std::ptrdiff_t size = unsent_.empty() ? 0 : write_some(socket_, view_of(unsent_));
   if (size > 0) unsent_.erase(0, static_cast<std::size_t>(size));
@@ -206,16 +227,16 @@ void RedisConnection::transfer() {
   std::array<std::uint8_t, std::size_t{64} << 10> room;
   const std::ptrdiff_t size = read_some(socket_, room);
   if (size == -1) return;
-  if (size <= 0) return fail(ErrorCode::Unavailable, "the connection was closed");
+  if (size <= 0) return fail_transport("the connection was closed");
   silence_ = {};
   received_.erase(0, std::exchange(taken_, 0));
   const std::string_view bytes = text_of(ByteView{room}.first(static_cast<std::size_t>(size)));
   if (!tls_) {
     received_ += bytes;
   } else if (!tls_->exchange(bytes, requests_, received_, unsent_)) {
-    fail(tls_->certificate_rejected() ? ErrorCode::Configuration : ErrorCode::Unavailable,
-         tls_->error());
+    fail_transport(tls_->error());
   }
+  if (!received_.empty()) awaits_source_tls_ = false;
 }
 
 CommandReply RedisConnection::read_reply() {

@@ -25,11 +25,16 @@ struct RedisAddress {
   std::optional<client::Tls> tls{};
   /// Redis's default for repl-timeout. It pings its replicas every ten seconds.
   Duration silence_max = 60s;
+  std::string certificate_file{};  ///< To present with `tls`, if it is not empty.
+  std::string key_file{};
+  bool is_source = false;  ///< The options --source-* apply to it.
 
   /// Another server with the same credentials.
   RedisAddress at(const std::string& host, const std::string& port) const {
     const bool is_ipv6 = host.find(':') != std::string::npos;
-    return {(is_ipv6 ? '[' + host + ']' : host) + ':' + port, user, password, tls};
+    RedisAddress other = *this;
+    other.place = (is_ipv6 ? '[' + host + ']' : host) + ':' + port;
+    return other;
   }
 };
 
@@ -85,6 +90,7 @@ class RedisConnection final : public CommandPipeline {
  private:
   void connect_to(const std::string& place);
   void transfer();
+  void fail_transport(const std::string& cause);
   std::string_view unread() const { return std::string_view{received_}.substr(taken_); }
 
   std::string place_;
@@ -98,6 +104,7 @@ class RedisConnection final : public CommandPipeline {
   std::size_t taken_ = 0;
   Duration silence_{};
   Duration silence_max_;
+  bool awaits_source_tls_ = false;  ///< It has not answered yet, so an option may be missing.
 };
 
 inline constexpr std::int64_t cluster_databases_count = 16;

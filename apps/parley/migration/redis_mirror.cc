@@ -2,6 +2,7 @@
 #include "apps/parley/migration/redis_mirror.h"
 
 #include "apps/kv/reply_encoder.h"
+#include "apps/parley/migration/source_servers.h"
 #include "core/text/text.h"
 
 namespace parley::migration {
@@ -83,6 +84,16 @@ std::map<std::int64_t, std::uint64_t> RedisMirror::databases() {
     if (count == nullptr) return sizes;
     if (*count > 0) sizes[database] = static_cast<std::uint64_t>(*count);
   }
+}
+
+std::set<std::string> RedisMirror::libraries() {
+  MirrorPipeline pipeline{*this, 0};
+  pipeline.send({"FUNCTION", "LIST", "WITHCODE"});
+  return libraries_in(pipeline.read_reply());
+}
+
+std::uint64_t RedisMirror::memory_used() const {
+  return dynamic_cast<const ManagedObject&>(*object_).memory_used();
 }
 
 CommandReply MirrorPipeline::read_reply() {

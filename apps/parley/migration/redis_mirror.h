@@ -6,6 +6,7 @@
 #pragma once
 
 #include <deque>
+#include <set>
 
 #include "apps/parley/migration/write_stream.h"
 #include "apps/parley/objects/import_command.h"
@@ -33,6 +34,10 @@ class RedisMirror {
   bool is_expiry(const RedisWrite& write);
   /// The number of keys of each database that has some.
   std::map<std::int64_t, std::uint64_t> databases();
+  /// The source code of all libraries of functions.
+  std::set<std::string> libraries();
+  /// What the data counts against a quota.
+  std::uint64_t memory_used() const;
   std::unique_ptr<ImportedState> exported() const {
     return spool_export(SessionObject{object_->clone()});
   }

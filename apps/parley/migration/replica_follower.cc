@@ -9,6 +9,7 @@ namespace parley::migration {
 namespace {
 
 constexpr Duration lag_report_interval = 1s;
+constexpr Duration primary_check_interval = 5s;
 /// How long the source may be a stale replica, or be unreachable after a signal.
 constexpr Duration replica_outage_max = 10s;
 /// Copies of keys take about a tenth of the time at most, because DUMP blocks the source.
@@ -106,14 +107,17 @@ class ReplicaFollower {
     if (!is_linked_ || !source_.status() || !staleness_.empty()) {
       failing_since_ = failing_since_.value_or(measured_at_);
       if (!staleness_.empty()) console_.say(address_.place + ": " + staleness_);
+      console_.show_obstacle("the source cannot be followed; wait until it answers again");
       return;
     }
     failing_since_.reset();
     source_offset_ = StreamPosition::of(info).offset;
-    if (compared_) {
+    if (compared_ || measured_at_ >= asks_primary_at_) {
       const Result<std::uint64_t> offset = offset_of_primary(address_, info);
       primary_status_ = offset ? Status{} : offset.error();
-      if (offset) source_offset_ = *offset;
+      if (offset && compared_) source_offset_ = *offset;
+      asks_primary_at_ = measured_at_ + primary_check_interval +
+                         pause_per_copy_time * (FollowClock::now() - measured_at_);
     }
     comparer_.watch().collect();
     const std::size_t outdated = replay_.outdated_count();
@@ -121,7 +125,11 @@ class ReplicaFollower {
         fmt::format("lag {}{}, {} copied", outdated == 0 ? "" : quantity(outdated, "key") + " and ",
                     quantity(*source_offset_ - std::min(*source_offset_, replay_.offset()), "byte"),
                     quantity(changes_ - 1, "write")),
-        comparer_);
+        comparer_,
+        primary_status_
+            ? ""
+            : "the source is a replica whose primary cannot confirm that it is current (" +
+                  primary_status_.error().message + "); follow the primary instead");
   }
 
   std::optional<int> copy_outdated() {
@@ -160,7 +168,7 @@ class ReplicaFollower {
   SourceServers source_;
   ClusterCopy& copy_;
   FollowConsole& console_;
-  DataComparer comparer_{source_, copy_.mirror(), copy_.cluster(), true};
+  DataComparer comparer_{source_, copy_, true};
   StreamReplay replay_{copy_, comparer_.watch().changed()};
   ReplicationLink link_;
   bool is_linked_ = false;
@@ -172,6 +180,7 @@ class ReplicaFollower {
   FollowClock::time_point changed_at_;
   FollowClock::time_point measured_at_;
   FollowClock::time_point copies_at_;
+  FollowClock::time_point asks_primary_at_;
   std::optional<FollowClock::time_point> failing_since_;
   std::optional<Result<DataComparison>> compared_;
   DataComparison repaired_;

@@ -121,6 +121,7 @@ class ScanFollower {
     if (error.code != ErrorCode::Unavailable || ++failures_ == scan_failures_max)
       return report_lost_source(error.message);
     console_.say(error.message + "; connecting again");
+    console_.show_obstacle("the source cannot be followed; wait until it answers again");
     std::this_thread::sleep_for(scan_failure_pause);
     return std::nullopt;
   }
@@ -128,7 +129,7 @@ class ScanFollower {
   SourceServers source_;
   ClusterCopy& copy_;
   FollowConsole& console_;
-  DataComparer comparer_{source_, copy_.mirror(), copy_.cluster(), false};
+  DataComparer comparer_{source_, copy_, false};
   std::string write_counts_;
   bool counts_writes_ = false;  ///< Until it has, any outdated key may mean a new write.
   FollowClock::time_point changed_at_;

@@ -40,17 +40,29 @@ std::set<std::string> missing_commands_of(SourceServers& source, RedisConnection
 }
 
 struct SourceTotals {
-  std::int64_t data_bytes = 0;
-  std::int64_t clients = 0;  ///< Of the shard that has most, since each client uses all shards.
+  std::int64_t data_bytes = 0;  ///< An estimate of what Parley charges.
+  std::int64_t clients = 0;     ///< Of the shard that has most, since each client uses all shards.
   std::int64_t scripts = 0;
 };
 
-SourceTotals totals_of(SourceServers& source) {
+/// Redis's size of its data leaves out most of what it spends on each key.
+std::int64_t charge_per_key(const Served& served) {
+  RedisMirror store{served};
+  const std::uint64_t before = store.memory_used();
+  store.run({0, {"set", "", ""}});
+  return static_cast<std::int64_t>(store.memory_used() - before);
+}
+
+SourceTotals totals_of(SourceServers& source, std::int64_t key_bytes) {
   SourceTotals totals;
   for (std::size_t shard = 0; shard < source.size(); ++shard) {
     const CommandReply info = source[shard].require({"INFO"});
     const auto number = [&](const char* name) { return leading_number(info_field(info, name)); };
     totals.data_bytes += number("used_memory_dataset");
+    for (std::int64_t database = 0; database < cluster_databases_count; ++database) {
+      const std::string counts = info_field(info, fmt::format("db{}", database));
+      totals.data_bytes += key_bytes * leading_number(counts.substr(counts.find('=') + 1));
+    }
     totals.clients = std::max(totals.clients, number("connected_clients"));
     totals.scripts = std::max(totals.scripts, number("number_of_cached_scripts"));
   }
@@ -61,10 +73,10 @@ void check_capacity(const SourceTotals& totals, RedisConnection& node,
                     std::vector<std::string>& findings) {
   const std::int64_t quota = leading_number(setting_of(node, "maxmemory").value_or(""));
   if (quota > 0 && totals.data_bytes > quota) {
-    findings.push_back(
-        fmt::format("the source's data takes {} MiB, and may not fit into the quota of {} MiB; "
-                    "raise memory_quota in [resp]",
-                    totals.data_bytes >> 20, quota >> 20));
+    findings.push_back(fmt::format(
+        "the source's data takes about {} MiB in Parley, and may not fit into the quota of {} MiB; "
+        "raise memory_quota in [resp]",
+        totals.data_bytes >> 20, quota >> 20));
   }
   const std::int64_t clients_max = leading_number(setting_of(node, "maxclients").value_or(""));
   if (clients_max > 0 && totals.clients > clients_max) {
@@ -81,7 +93,8 @@ void check_capacity(const SourceTotals& totals, RedisConnection& node,
 
 }  // namespace
 
-std::vector<std::string> check_source(SourceServers& source, const client::Options& cluster) {
+std::vector<std::string> check_source(const Served& served, SourceServers& source,
+                                      const client::Options& cluster) {
   std::vector<std::string> findings;
   const std::unique_ptr<RedisConnection> node = connect_to_cluster(cluster);
   if (const std::set<std::string> missing = missing_commands_of(source, *node); !missing.empty()) {
@@ -93,7 +106,7 @@ std::vector<std::string> check_source(SourceServers& source, const client::Optio
         "the source has keys in database {}, and Parley has only 0 to {}; move them with SWAPDB",
         last, cluster_databases_count - 1));
   }
-  const SourceTotals totals = totals_of(source);
+  const SourceTotals totals = totals_of(source, charge_per_key(served));
   check_capacity(totals, *node, findings);
   if (totals.scripts > 0) {
     findings.push_back("the source has " + quantity(totals.scripts, "cached script") +

@@ -4,11 +4,13 @@
 // in the cluster. It reads only statistics, so it changes nothing and is quick at any size.
 #pragma once
 
+#include "apps/parley/migration/redis_mirror.h"
 #include "apps/parley/migration/source_servers.h"
 
 namespace parley::migration {
 
 /// Returns a sentence for each finding.
-std::vector<std::string> check_source(SourceServers& source, const client::Options& cluster);
+std::vector<std::string> check_source(const Served& served, SourceServers& source,
+                                      const client::Options& cluster);
 
 }  // namespace parley::migration

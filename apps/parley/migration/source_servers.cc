@@ -40,9 +40,13 @@ void scan_keys(RedisConnection& server, const std::function<bool(Words)>& visit)
 }
 
 std::map<std::string, std::string> command_statistics_of(RedisConnection& server) {
-  constexpr std::string_view prefix = "cmdstat_";
   server.send({"INFO", "commandstats"});
-  std::istringstream lines{reply_string(server.read_reply())};
+  return command_statistics_in(server.read_reply());
+}
+
+std::map<std::string, std::string> command_statistics_in(const CommandReply& info) {
+  constexpr std::string_view prefix = "cmdstat_";
+  std::istringstream lines{reply_string(info)};
   std::map<std::string, std::string> counts;
   for (std::string line; std::getline(lines, line);) {
     const std::size_t colon = line.find(':');

@@ -22,6 +22,7 @@ std::set<std::string> libraries_of(RedisConnection& server);
 std::set<std::string> libraries_in(const CommandReply& function_list);
 /// The counts of each command in INFO commandstats, which begin with "calls=".
 std::map<std::string, std::string> command_statistics_of(RedisConnection& server);
+std::map<std::string, std::string> command_statistics_in(const CommandReply& info);
 
 class SourceServers {
  public:

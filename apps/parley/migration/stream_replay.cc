@@ -30,6 +30,8 @@ int StreamReplay::load_snapshot(ReplicationEvent snapshot) {
   outdated_.clear();
   ahead_.clear();
   changed_.add_all();
+  copy_.large_keys().clear();
+  copy_.large_keys().on_offset(offset());
   ++changes_;
   return copy_.import_mirror("snapshot of the source: " + *summary);
 }
@@ -44,6 +46,7 @@ int StreamReplay::apply_writes(std::string_view bytes) {
         exit != exit_code::ok)
       return exit;
   }
+  copy_.large_keys().on_offset(offset());
   if (stream_->fault().empty()) return copy_.send_batch();
   return fail(exit_code::bad_source,
               "a write of the source cannot be read: " + quoted_word(stream_->fault()));
@@ -55,6 +58,7 @@ void StreamReplay::replay(const RedisWrite& write) {
   };
   std::vector<DatabaseKey> keys = keys_of(write);
   for (const auto& [database, name] : keys) changed_.add(name);
+  copy_.large_keys().on_write(write, keys, offset());
   const bool skips = std::ranges::any_of(keys, is_out_of_step);
   if (skips || !copy_.mirror().is_expiry(write)) ++changes_;
   if (!skips && copy_.batch().add(write)) return;
@@ -62,6 +66,7 @@ void StreamReplay::replay(const RedisWrite& write) {
   if (keys.empty()) changed_.add_all();
   if (keys.empty() && write.words.size() > 1) keys.emplace_back(write.database, write.words[1]);
   outdated_.insert(keys.begin(), keys.end());
+  for (const DatabaseKey& key : keys) copy_.large_keys().on_skipped(key);
   if (!skips && reported_commands_.insert(write.words[0]).second)
     fmt::print(stderr, "a write with {} cannot be replayed, so its keys are copied instead\n",
                quoted_word(write.words[0]));

@@ -98,6 +98,15 @@ void add_import(CLI::App& objects, Action& action) {
   verb->add_option("--source-ca", options->follow.ca_file,
                    "Certificates to trust for rediss:// (PEM)")
       ->needs(follow);
+  verb->add_option("--source-server-name", options->follow.server_name,
+                   "Name to expect in the certificate of every server")
+      ->needs(follow);
+  CLI::Option* certificate = verb->add_option("--source-cert", options->follow.certificate_file,
+                                              "Client certificate to present to the server (PEM)")
+                                 ->needs(follow);
+  certificate->needs(
+      verb->add_option("--source-key", options->follow.key_file, "Key of that certificate (PEM)")
+          ->needs(certificate));
   verb->callback([&action, options] {
     action = [options] {
       if (options->follows) {
