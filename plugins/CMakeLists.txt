@@ -105,7 +105,7 @@ parley_add_plugin(object kv
   object/kv/waiting.cc object/kv/string_value.cc object/kv/budget.cc object/kv/defragmentation.cc
   object/kv/packed_elements.cc object/kv/collection_view.cc
   object/kv/packing.cc object/kv/sequence.cc object/kv/weighted_tree.cc
-  object/kv/eviction.cc object/kv/key_usage.cc object/kv/cache_inquiry.cc
+  object/kv/eviction.cc object/kv/key_usage.cc object/kv/cache_inquiry.cc object/kv/read_counts.cc
   object/kv/actions.cc object/kv/action_trail.cc)
 parley_add_plugin(object queue
   object/queue/plugin.cc object/queue/queue.cc)

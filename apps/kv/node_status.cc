@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cmath>
 #include <cstdio>
 #include <utility>
 #include <vector>
@@ -13,6 +14,8 @@
 #include "apps/kv/reply_encoder.h"
 #include "apps/kv/served_programs.h"
 #include "apps/kv/store_info.h"
+#include "core/base/digest.h"
+#include "core/base/prng.h"
 
 namespace parley::resp {
 namespace {
@@ -95,7 +98,7 @@ Lines replication_lines(const PortStatus& now, std::uint64_t offset) {
   return lines.add("connected_slaves", std::uint64_t{0}).add("master_repl_offset", offset);
 }
 
-Lines expiry_lines(SessionHost& host, const StoreInfo& store) {
+Lines expiry_lines(SessionHost& host, const StoreInfo& store, bool like_valkey) {
   if (!store.expired) return {};
   const valkey::ExpiredCounts& now = *store.expired;
   valkey::ExpiredCounts& before = host.expired_before;
@@ -103,7 +106,7 @@ Lines expiry_lines(SessionHost& host, const StoreInfo& store) {
   if (now.keys < before.keys || now.fields < before.fields) before = {};
   return Lines{}
       .add("expired_keys", now.keys - before.keys)
-      .add("expired_fields", now.fields - before.fields);
+      .add_if(like_valkey, Lines{}.add("expired_fields", now.fields - before.fields));
 }
 
 Lines cache_lines(SessionHost& host, const StoreInfo& store) {
@@ -117,18 +120,41 @@ Lines cache_lines(SessionHost& host, const StoreInfo& store) {
   return Lines{}
       .add("evicted_keys", now.evictions - before.evictions)
       .add_if(
-          store.caches->databases != 0,
+          store.counts_reads,
           Lines{}
               .add("keyspace_hits", now.hits + now.logged_hits - before.hits - before.logged_hits)
               .add("keyspace_misses",
                    now.misses + now.logged_misses - before.misses - before.logged_misses));
 }
 
-Lines memory_lines(const StoreInfo& store, const PortStatus& now, std::uint32_t database) {
+Lines traffic_lines(const PortActivity& activity) {
+  const PortActivity::Rates rates = activity.rates();
+  const auto kibibytes = [](double bytes) {
+    std::array<char, 32> text;
+    std::snprintf(text.data(), text.size(), "%.2f", bytes / 1024);
+    return std::string{text.data()};
+  };
+  return Lines{}
+      .add("instantaneous_ops_per_sec", static_cast<std::uint64_t>(std::llround(rates.commands)))
+      .add("total_net_input_bytes", activity.traffic.input_bytes)
+      .add("total_net_output_bytes", activity.traffic.output_bytes)
+      .add("instantaneous_input_kbps", kibibytes(rates.input_bytes))
+      .add("instantaneous_output_kbps", kibibytes(rates.output_bytes));
+}
+
+Lines memory_lines(const StoreInfo& store, const PortStatus& now, PortActivity& activity,
+                   std::uint32_t database) {
   Lines lines;
-  if (store.used)
-    lines.add("used_memory", *store.used).add("used_memory_human", human_bytes(*store.used));
+  if (store.used) {
+    const std::uint64_t peak = activity.observe_memory(*store.used);
+    lines.add("used_memory", *store.used)
+        .add("used_memory_human", human_bytes(*store.used))
+        .add("used_memory_peak", peak)
+        .add("used_memory_peak_human", human_bytes(peak));
+  }
   lines.add("used_memory_rss", now.memory_bytes)
+      .add("total_system_memory", now.machine_memory_bytes)
+      .add("total_system_memory_human", human_bytes(now.machine_memory_bytes))
       .add("maxmemory", store.quota)
       .add("maxmemory_human", human_bytes(store.quota));
   if (const std::optional<CacheStatus>& caches = store.caches) {
@@ -222,6 +248,16 @@ Lines clients_lines(const PortFacts& facts, SessionHost& host,
       .add("node_connections", count_in(own, 0));
 }
 
+/// Tools take two connections with one id for connections to one process, and a new id for a
+/// restart. It therefore differs from the node's id in SENTINEL and CLUSTER, which never changes.
+std::string run_id_of(const PortFacts& facts) {
+  constexpr std::size_t id_size = 40;
+  Prng digits{facts.life ^ fingerprint(view_of(facts.node))};
+  std::string id;
+  while (id.size() < id_size) id += "0123456789abcdef"[digits.next() >> 60];
+  return id;
+}
+
 Lines server_lines(const PortFacts& facts, const PortStatus& now) {
   constexpr std::uint64_t day = 86'400;
   return Lines{}
@@ -235,6 +271,7 @@ Lines server_lines(const PortFacts& facts, const PortStatus& now) {
       .add("parley_version", facts.version)
       .add("arch_bits", std::uint64_t{64})
       .add("process_id", now.process)
+      .add("run_id", run_id_of(facts))
       .add("tcp_port", facts.address.substr(facts.address.rfind(':') + 1))
       .add("uptime_in_seconds", now.uptime_seconds)
       .add("uptime_in_days", now.uptime_seconds / day);
@@ -246,7 +283,7 @@ Sections sections_of(const PortFacts& facts, SessionHost& host, const Consultati
   const StoreInfo store = store_info(facts, host, now, asked.stored.value_or(CommandReply{}));
   return {{"Server", server_lines(facts, now)},
           {"Clients", clients_lines(facts, host, items_in(asked.peers))},
-          {"Memory", memory_lines(store, now, database)},
+          {"Memory", memory_lines(store, now, host.activity, database)},
           {"Persistence", Lines{}
                               .add("loading", "0")
                               .add("rdb_bgsave_in_progress", "0")
@@ -257,7 +294,8 @@ Sections sections_of(const PortFacts& facts, SessionHost& host, const Consultati
                .add("total_commands_processed", now.commands_total)
                .add("total_error_replies", now.errors_total)
                .add("rejected_connections", now.refused_clients_total)
-               .add_if(facts.like_valkey, expiry_lines(host, store))
+               .add_if(true, traffic_lines(host.activity))
+               .add_if(true, expiry_lines(host, store, facts.like_valkey))
                .add_if(true, cache_lines(host, store))
                .add("pubsub_channels", host.subscriptions.count(Subscriptions::channels))
                .add("pubsub_patterns", host.subscriptions.count(Subscriptions::patterns))

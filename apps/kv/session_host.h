@@ -22,6 +22,7 @@
 #include "apps/kv/discovery.h"
 #include "apps/kv/dry_run_forecast.h"
 #include "apps/kv/latency_monitor.h"
+#include "apps/kv/port_activity.h"
 #include "apps/kv/request_parser.h"
 #include "apps/kv/script_cache.h"
 #include "apps/kv/served_names.h"
@@ -135,6 +136,7 @@ struct PortStatus {
   std::uint64_t commands_total = 0;
   std::uint64_t refused_clients_total = 0;
   std::uint64_t memory_bytes = 0;
+  std::uint64_t machine_memory_bytes = 0;
 };
 
 /// The members that can work for a node without a replica (member_requests.h).
@@ -168,7 +170,10 @@ class SessionHost {
   /// Writes a line of the audit log, with the present time.
   virtual void log_action(const AdminAction& /*action*/, ActionOutcome /*outcome*/) {}
   /// Restarts the counts of INFO, and leaves the metrics alone.
-  virtual void reset_statistics() { statistics = {}; }
+  virtual void reset_statistics() {
+    statistics = {};
+    activity.reset();
+  }
 
   /// A clock that never goes back.
   virtual Duration steady_time() { return {}; }
@@ -268,6 +273,7 @@ class SessionHost {
   ScriptCache scripts;
   DryRunForecast dry_runs;
   CommandStatistics statistics;
+  PortActivity activity;
   valkey::ExpiredCounts expired_before;                     ///< The last CONFIG RESETSTAT.
   CacheCounts caches_before;                                ///< Likewise.
   std::map<std::string_view, std::int64_t> encoding_hints;  ///< Of CONFIG SET.

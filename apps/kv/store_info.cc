@@ -36,6 +36,12 @@ void take_logged_info(const CommandReply::Map& fields, StoreInfo& info) {
 
 }  // namespace
 
+void sample_used_memory(SessionHost& host, const ObjectStatus& object) {
+  host.activity.observe_memory(host.stores_data()
+                                   ? object.memory_used.value_or(0)
+                                   : host.reported_figures().value_or(StoreFigures{}).used);
+}
+
 StoreInfo store_figures(const PortFacts& facts, SessionHost& host, const PortStatus& now) {
   StoreInfo info{.quota = now.object.memory_quota};
   if (host.stores_data()) {
@@ -49,6 +55,12 @@ StoreInfo store_figures(const PortFacts& facts, SessionHost& host, const PortSta
     if (!facts.is_client) info.quota = figures->quota;
     info.caches = figures->caches;
     if (facts.has_shared_state()) info.expired = figures->expired;
+  }
+  if (const CommandInfo* const evict = facts.commands.find("parley.evict")) {
+    // Under an earlier cluster version, a replica answers no inquiry.
+    info.counts_reads =
+        info.caches && (info.caches->databases != 0 ||
+                        (facts.has_shared_state() && host.cluster_version() >= evict->since));
   }
   if (!info.caches && cannot_have_caches(facts, host)) info.caches.emplace();
   if (info.caches) info.counts = info.caches->counts;

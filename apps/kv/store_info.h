@@ -14,11 +14,14 @@ struct StoreInfo {
   std::uint64_t quota = 0;              ///< 0: none.
   std::optional<CacheStatus> caches{};  ///< Its counts mean nothing.
   std::optional<CacheCounts> counts{};
+  bool counts_reads = false;  ///< Whether the hits and misses of `counts` are known.
   std::optional<valkey::ExpiredCounts> expired{};
   CommandReply keyspace{};                       ///< As PARLEY.KEYSPACE replies.
   std::vector<std::uint64_t> volatile_hashes{};  ///< By database, or empty.
 };
 
+/// Gives the used memory to SessionHost::activity, so that INFO knows of a peak that has passed.
+void sample_used_memory(SessionHost& host, const ObjectStatus& object);
 /// Without the keyspace.
 StoreInfo store_figures(const PortFacts& facts, SessionHost& host, const PortStatus& now);
 /// `stored` is the reply to PARLEY.INFO or PARLEY.KEYSPACE, or anything else if none came.

@@ -47,7 +47,11 @@ std::optional<CacheStatus> local_cache_status(ObjectService& objects, InstanceId
   const ReplicaSupervisor* const supervisor = objects.supervisor_of(object);
   if (supervisor == nullptr || !supervisor->has_quota() || !objects.follows_log(object))
     return std::nullopt;
-  return cache_status_of(objects.replica(object), objects.target(object).commands());
+  std::optional<CacheStatus> status =
+      cache_status_of(objects.replica(object), objects.target(object).commands());
+  // Without caches, the replica counts the reads of all databases, which only INFO reports.
+  if (status && status->databases == 0) status->counts = {.evictions = status->counts.evictions};
+  return status;
 }
 
 }  // namespace parley

@@ -161,6 +161,25 @@ class FirstStepsTest(unittest.TestCase):
                 self.assertIn(step, grown)
                 self.assertEqual("r1.tar" in grown, bool(step))
 
+    def test_info_counts_for_each_process(self) -> None:
+        def info(port: int) -> dict[str, str]:
+            return dict(re.findall(r"(\w+):([^\r]*)", str(ask(port, "INFO"))))
+
+        port = self.start()
+        wait_until("the cluster version has risen", lambda: "keyspace_hits" in info(port))
+        before = info(port)
+        self.assertRegex(before["run_id"], "^[0-9a-f]{40}$")
+        for command in "CONFIG RESETSTAT", "SETRANGE k 99999 x", "GET k", "GET none":
+            ask(port, command)
+        after = info(port)
+        names = "run_id total_net_input_bytes total_net_output_bytes keyspace_hits keyspace_misses"
+        expected = [before["run_id"], "43", "100030", "1", "1"]
+        self.assertEqual([after[name] for name in names.split()], expected)
+        ask(port, "DEL k")
+        self.assertEqual(info(port)["used_memory_peak"], after["used_memory"])
+        self.stop()
+        self.assertNotEqual(info(self.start())["run_id"], before["run_id"])
+
     def test_a_later_growth_keeps_the_data_directory_of_the_last(self) -> None:
         self.parley("init", ".", "--hosts", "db1,db2,db3")
         for number, given, expected in ((4, "/a", "/a"), (5, "", "/a"), (6, "/b", "/b"),

@@ -66,9 +66,10 @@ PIPELINES_OF_A_STANDBY = [
     f"SCRIPT LOAD {READER};CLIENT PAUSE 99000 WRITE;EVALSHA {READER_SHA} 0;"
     f"MULTI;GET k;EVALSHA {READER_SHA} 0;EXEC;CLIENT UNPAUSE",
 ]
-# Each process has its own size, and each branch its own position.
+# Each process has its own size and samples its own peak, and each branch has its own position.
 OF_THE_NODE = re.compile(
-    r"(?<=used_memory_rss:)\d+|(?:(?<='branch', ')|(?<='time', ')|(?<='version', '))\d+"
+    r"(?<=used_memory_rss:)\d+|(?<=used_memory_peak:)\d+|(?<=used_memory_peak_human:)[\d.]+\w|"
+    r"(?:(?<='branch', ')|(?<='time', ')|(?<='version', '))\d+"
 )
 
 

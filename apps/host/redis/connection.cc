@@ -66,6 +66,7 @@ Connection::Connection(EventLoop& loop, int fd, Owner& owner, const PortFacts& f
                        std::shared_ptr<PortEntrance> port)
     : owner_(owner),
       visit_(std::move(port)),
+      traffic_(host.activity.traffic),
       idle_timeout_(facts.idle_timeout),
       login_timeout_(facts.login_timeout),
       session_(facts, host, id, std::move(peer)),
@@ -138,6 +139,7 @@ bool Connection::receive(ByteView bytes) {
     goes_on = tls_->receive(bytes, decrypted);
     bytes = view_of(decrypted);
   }
+  traffic_.input_bytes += bytes.size();
   if (held_up() || !backlog_.empty()) {
     backlog_.append(text_of(bytes));
   } else {
@@ -464,6 +466,7 @@ bool Connection::can_wait(BufferKind kind) const {
 /// Effect: gives the socket what waits for the client. False: nothing does.
 bool Connection::fill() {
   std::string* waiting = &session_.output();
+  traffic_.output_bytes += waiting->size();
   if (tls_ != nullptr) {
     for (std::size_t at = 0; at < waiting->size(); at += tls_slice_size) {
       tls_->send(std::string_view{*waiting}.substr(at, tls_slice_size));

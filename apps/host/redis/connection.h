@@ -109,6 +109,7 @@ class Connection final : public std::enable_shared_from_this<Connection>,
 
   Owner& owner_;
   PortVisit visit_;
+  PortActivity::Traffic& traffic_;
   Duration idle_timeout_;
   Duration login_timeout_;
   SteadyClock::time_point opened_at_ = SteadyClock::now();

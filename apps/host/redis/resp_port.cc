@@ -16,6 +16,7 @@
 #include "apps/host/os/acceptor.h"
 #include "apps/host/os/entropy.h"
 #include "apps/host/os/log.h"
+#include "apps/host/os/memory_limits.h"
 #include "apps/host/os/socket.h"
 #include "apps/host/redis/cluster_view.h"
 #include "apps/host/redis/connection.h"
@@ -28,6 +29,7 @@
 #include "apps/kv/client_services.h"
 #include "apps/kv/pause_in_force.h"
 #include "apps/kv/served_by_node.h"
+#include "apps/kv/store_info.h"
 #include "apps/service/resp_settings.h"
 
 namespace parley::resp {
@@ -72,6 +74,9 @@ class RespPort final : public RedisServer, public Connection::Owner, public Clie
   void on_steps() override { on_settled(); }
   void on_memory_measured() override {
     if (facts_.has_object()) log_changed_limits();
+    activity.sample(steady_time(), metrics_.commands_total());
+    if (facts_.has_object() && parts_.service.running())
+      sample_used_memory(*this, parts_.objects.status(facts_.instance));
   }
 
   void stop() override {
@@ -253,7 +258,8 @@ class RespPort final : public RedisServer, public Connection::Owner, public Clie
             .commands_total = metrics_.commands_total() - counted_before_.commands_total,
             .refused_clients_total =
                 metrics_.errors(ErrorKind::ClientsMax) - counted_before_.refused_clients_total,
-            .memory_bytes = resident_bytes()};
+            .memory_bytes = resident_bytes(),
+            .machine_memory_bytes = machine_memory_};
   }
 
   void reset_statistics() override {
@@ -276,6 +282,7 @@ class RespPort final : public RedisServer, public Connection::Owner, public Clie
   std::unique_ptr<Object> stand_in_;
   PortMetrics metrics_;
   PortStatus counted_before_{};  ///< The last CONFIG RESETSTAT.
+  const std::uint64_t machine_memory_ = read_memory_limits().physical;
   std::string logged_limits_;
   std::uint64_t logged_quota_ = no_memory_quota;
   DownloadWatch downloads_{parts_.loop, facts_.node, parts_.objects.background()};

@@ -83,7 +83,9 @@ CommandReply::Array cache_status_fields(const State& state, const HitCounts& unl
 }  // namespace
 
 CommandReply answer_cache_inquiry(const State& state, KeyUsage* usage, const HitCounts& logged,
-                                  std::string_view question) {
+                                  const ReadCounts& without_caches, std::string_view question) {
+  if (question == "STATUS" && !state.settings.has_caches())
+    return {cache_status_fields(state, without_caches.unlogged(), without_caches.logged())};
   if (question == "STATUS")
     return {cache_status_fields(state, usage == nullptr ? HitCounts{} : usage->unlogged, logged)};
   if (question != "LEAD" && question != "FOLLOW") return syntax_error();

@@ -5,6 +5,7 @@
 
 #include "core/base/prng.h"
 #include "plugins/object/kv/quota.h"
+#include "plugins/object/kv/read_counts.h"
 
 namespace parley::kv {
 namespace {
@@ -169,12 +170,10 @@ void record_accesses(Call& call, const CommandSpec& spec) {
       accesses.usage.on_write(hash);
       continue;
     }
-    // Keys::find would count the lookup, and later commands of the method may depend on that count.
-    const Entry* const entry = call.keys.tree().find(hash, key);
-    const bool is_hit = entry != nullptr && entry->last_deadline_ms() > call.keys.expired_to_ms();
+    const bool is_found = is_hit(call.keys, hash, key);
     // The write of a dry run uses its key as a read does, but INFO counts no write as a hit.
-    if (!is_write) ++(is_hit ? counts.hits : counts.misses);
-    if (is_hit) accesses.usage.on_read(hash, is_logged);
+    if (!is_write) ++(is_found ? counts.hits : counts.misses);
+    if (is_found) accesses.usage.on_read(hash, is_logged);
   }
 }
 

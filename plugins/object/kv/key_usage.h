@@ -21,6 +21,7 @@ struct HitCounts {
   std::uint64_t hits = 0;
   std::uint64_t misses = 0;
 
+  bool empty() const { return hits == 0 && misses == 0; }
   void add(const HitCounts& more) {
     hits += more.hits;
     misses += more.misses;

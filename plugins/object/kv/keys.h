@@ -50,6 +50,7 @@ struct Budget;
 class Garbage;
 class Savepoint;
 struct CacheAccesses;
+struct MethodReads;
 
 /// A seeded bug of eviction. The simulator's `cache` workload must find each of them.
 enum class EvictionMutation : std::uint8_t {
@@ -235,6 +236,9 @@ struct Moment {
   Garbage* garbage = nullptr;         ///< If it is null, deleted data is freed at once.
   direct::RespWriter* writer = nullptr;  ///< Not null in a direct read, which has no method.
   DryRun* dry_run = nullptr;             ///< Null except in a dry run.
+  MethodReads* reads = nullptr;          ///< Null in a store with caches.
+  std::size_t found_count = 0;           ///< The lookups of the running command, for ReadScope.
+  std::size_t missed_count = 0;
 
   /// Makes a dry run give up. Outside of one it has no effect.
   void require_log() const {
@@ -284,12 +288,12 @@ class Keys {
   /// Null if it is not there. The entry lives until the next change.
   const Entry* find(std::string_view key) const {
     const Entry* const entry = tree().find(hash_of(key), key);
-    return entry != nullptr && is_live(*entry) ? entry : nullptr;
+    return counted(entry != nullptr && is_live(*entry) ? entry : nullptr);
   }
   /// The same, without a search if `candidate` is the key's entry in this database.
   const Entry* find(std::string_view key, const Entry* candidate) const {
     if (candidate == nullptr || candidate->key() != key) return find(key);
-    return is_live(*candidate) ? candidate : nullptr;
+    return counted(is_live(*candidate) ? candidate : nullptr);
   }
   /// This builds the trees of a packed collection, which a CollectionView avoids.
   template <class T>
@@ -374,6 +378,10 @@ class Keys {
   template <class T>
   friend class Edit;
 
+  const Entry* counted(const Entry* found) const {
+    ++(found == nullptr ? moment_.missed_count : moment_.found_count);
+    return found;
+  }
   /// The caller changes only this key.
   Tree& tree_to_change(std::string_view key);
   Tree& whole_tree_to_change();

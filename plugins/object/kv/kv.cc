@@ -107,10 +107,10 @@ Bytes KeyValues::apply(ByteView method) {
       return encode_command_reply(*answer);
     if (const std::optional<CommandReply> answer = answer_table_inquiry(inquiry.words))
       return encode_command_reply(*answer);
-    return encode_command_reply(
-        state_.cluster_version < version_with_eviction
-            ? refusal(*reason, limits.method_size)
-            : answer_cache_inquiry(state_, usage_.get(), logged_reads_, inquiry.words[0]));
+    return encode_command_reply(state_.cluster_version < version_with_eviction
+                                    ? refusal(*reason, limits.method_size)
+                                    : answer_cache_inquiry(state_, usage_.get(), logged_reads_,
+                                                           read_counts_, inquiry.words[0]));
   }
   return run(std::get<CommandView>(read), nullptr);
 }
@@ -182,9 +182,12 @@ Bytes KeyValues::run(const CommandView& command, script::Preparation* preparatio
                 .method = command.words,
                 .garbage = garbage_.get()};
   std::optional<CacheAccesses> accesses;
+  MethodReads counted;
   if (KeyUsage* const usage = fitted_usage()) {
     moment.accesses = &accesses.emplace(
         CacheAccesses{*usage, !only_reads(command.words, state_.cluster_version)});
+  } else {
+    moment.reads = &counted;
   }
   CommandReply reply = run_command(state_, moment, command.words);
   if (moment.is_deferred) return {};
@@ -204,6 +207,9 @@ Bytes KeyValues::run(const CommandView& command, script::Preparation* preparatio
     accesses->usage.unlogged.add(accesses->unlogged);
     logged_reads_.add(accesses->logged);
   }
+  // only_reads parses a whole batch, which a method without reads is spared.
+  read_counts_.add(counted,
+                   !counted.own.empty() && !only_reads(command.words, state_.cluster_version));
   Bytes result;
   const std::size_t room = std::max(meter.reply_room(), moment.raised_reply_size);
   result.reserve(room - moment.meter.reply_room() + 64);
@@ -267,6 +273,8 @@ direct::ReadResult KeyValues::read_directly(direct::CommandWords words,
   std::optional<CacheAccesses> accesses;
   if (KeyUsage* const usage = terms.writes == direct::Writes::Rehearsed ? nullptr : fitted_usage())
     moment.accesses = &accesses.emplace(CacheAccesses{*usage, false});
+  MethodReads counted;
+  if (!accesses && terms.writes != direct::Writes::Rehearsed) moment.reads = &counted;
   const CommandReply reply = is_dry_run ? run_dry(state_, moment, words, dry_run_scripts_, clock_)
                                         : run_command(state_, moment, words);
   const auto* const failure = std::get_if<CommandReply::Failure>(&reply.value);
@@ -282,6 +290,7 @@ direct::ReadResult KeyValues::read_directly(direct::CommandWords words,
   if (result.outcome != Answered) return result;
   if (!is_written) writer.value(reply);
   if (accesses) accesses->usage.unlogged.add(accesses->unlogged);
+  read_counts_.add(counted, false);
   return result;
 }
 

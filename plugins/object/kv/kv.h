@@ -22,6 +22,7 @@
 #include "plugins/object/kv/garbage.h"
 #include "plugins/object/kv/key_usage.h"
 #include "plugins/object/kv/rdb/file.h"
+#include "plugins/object/kv/read_counts.h"
 #include "plugins/object/kv/snapshot.h"
 
 namespace parley::kv {
@@ -166,7 +167,8 @@ class KeyValues final : public ManagedObject,
   ProcessorClock clock_ = nullptr;
   /// Clones share it, because a node runs scripts and inquiries on clones of its replica.
   mutable std::shared_ptr<KeyUsage> usage_;
-  HitCounts logged_reads_;
+  HitCounts logged_reads_;          ///< Of the caches.
+  mutable ReadCounts read_counts_;  ///< While the store has no caches.
   mutable PreparationCache dry_run_scripts_;
   /// The numbers of the latest probes, which other nodes may have sent. They are not replicated.
   std::array<std::uint64_t, 8> probes_{};

@@ -13,6 +13,7 @@
 #include "plugins/object/kv/key_positions.h"
 #include "plugins/object/kv/limits.h"
 #include "plugins/object/kv/quota.h"
+#include "plugins/object/kv/read_counts.h"
 #include "plugins/object/kv/returning.h"
 #include "plugins/object/kv/savepoint.h"
 #include "plugins/object/kv/server/permissions.h"
@@ -365,6 +366,7 @@ CommandReply run_command(State& state, Moment& moment, Words words, Within withi
       return *std::move(wrong);
   }
   if (moment.accesses != nullptr) record_accesses(call, *spec);
+  const ReadScope counting{call, *spec};
   // A transaction is charged and deferred as a whole. PARLEY.WAIT leaves both to its command.
   if (spec->run == run_parley_wait) {
     return within == Within::Transaction ? nested_call(spec->name) : spec->run(call);

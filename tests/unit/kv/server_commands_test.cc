@@ -64,7 +64,7 @@ class CacheCommandsTest : public test::SessionNode {
 };
 
 TEST_F(CacheCommandsTest, InfoReportsThePolicyOfTheConnectionsDatabaseAndTheReadsOfCaches) {
-  EXPECT_THAT(say(0, "INFO"), AllOf(HasSubstr("evicted_keys:0"), Not(HasSubstr("keyspace_hits"))));
+  EXPECT_THAT(say(0, "INFO"), HasSubstr("evicted_keys:0 keyspace_hits:0 "));
   EXPECT_THAT(say(0, "CONFIG SET maxmemory-policy allkeys-lfu"), HasSubstr("maxmemory-databases"));
   EXPECT_EQ(say(0, "CONFIG SET maxmemory-databases 1 maxmemory-policy allkeys-lfu"), "+OK");
   EXPECT_THAT(say(0, "CONFIG GET maxmemory-policy"), HasSubstr("allkeys-lfu"));

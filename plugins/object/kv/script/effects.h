@@ -49,7 +49,8 @@ inline Moment moment_within(const Call& script) {
           .savepoint = script.moment.savepoint,
           .accesses = script.moment.accesses,
           .garbage = script.moment.garbage,
-          .dry_run = script.moment.dry_run};
+          .dry_run = script.moment.dry_run,
+          .reads = script.moment.reads};
 }
 
 /// How far the commands of one script open the reserve for workers. As in Redis, a removal counts
