@@ -110,14 +110,15 @@ APPLICATIONS = {
 class Run(contextlib.ExitStack):
     """The processes of one application, and what they have recorded."""
 
-    def __init__(self, application: Application, servers: Servers) -> None:
+    def __init__(self, application: Application, servers: Servers, prefix: str = "") -> None:
+        """Runs that share the servers need different prefixes for their files."""
         super().__init__()
         self.application = application
         self.servers = servers
         self.processes: list[subprocess.Popen[bytes]] = []
         self.journal: Journal = defaultdict(list)
-        self.file = self.enter_context(open(servers.folder / "journal", "w+"))
-        self.log = self.enter_context(open(servers.folder / "application.log", "a+"))
+        self.file = self.enter_context(open(servers.folder / f"{prefix}journal", "w+"))
+        self.log = self.enter_context(open(servers.folder / f"{prefix}application.log", "a+"))
         self.unfinished_line = ""
 
     def start(self, role: str) -> subprocess.Popen[bytes]:

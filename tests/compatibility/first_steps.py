@@ -180,6 +180,32 @@ class FirstStepsTest(unittest.TestCase):
         self.stop()
         self.assertNotEqual(info(self.start())["run_id"], before["run_id"])
 
+    def test_the_haproxy_file_follows_the_deployment(self) -> None:
+        def servers() -> list[str]:
+            text = self.parley("config", "haproxy", "--bind", "[::]:6379")
+            self.assertIn("bind [::]:6379\n", text)
+            self.assertEqual(text.count("shutdown-sessions"), text.count("use-server"))
+            return re.findall(r"(?m)^ +server \S+ (\S+)", text)
+
+        self.parley("init", ".", "--schema", "2", "--hosts", "db1,192.0.2.2,2001:db8::3")
+        self.parley("grow", "--hosts", "db4")
+        (self.folder / "redis.password").unlink()
+        hosts = ["db1", "192.0.2.2", "[2001:db8::3]", "db4"]
+        expected = [f"{host}:{port}" for port in (6379, 9400, 9400) for host in hosts]
+        self.assertEqual(servers(), expected)
+        text, resp, metrics = self.file.read_text(), ', resp = "0.0.0.0:6379"', '"0.0.0.0:9400"'
+        self.file.write_text(text.replace(resp, "", 1))
+        self.assertEqual(servers(), [each for each in expected if not each.startswith("db1")])
+        for edited, bind, status, cause in (
+            (text.replace(f"metrics = {metrics}, ", ""), "a:1", 78, "r1: expected a `metrics`"),
+            (text.replace(metrics, '"127.0.0.1:9400"'), "a:1", 78, "other machines can reach"),
+            (re.sub(r', resp = "[^"]*"', "", text), "a:1", 78, "expected a node with a `resp`"),
+            (text, "db4:6379", 78, "the Redis port of r4"),
+            (text, "a\n stats enable:1", 2, "not a host name"),
+        ):
+            self.file.write_text(edited)
+            self.assertIn(cause, self.parley("config", "haproxy", "--bind", bind, status=status))
+
     def test_a_later_growth_keeps_the_data_directory_of_the_last(self) -> None:
         self.parley("init", ".", "--hosts", "db1,db2,db3")
         for number, given, expected in ((4, "/a", "/a"), (5, "", "/a"), (6, "/b", "/b"),

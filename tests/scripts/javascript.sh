@@ -25,6 +25,7 @@ lint_javascript() {
   local tools=build/node_lint/node_modules project status=0
   ensure_node_packages node_lint "${node_lint[@]}" || return
   ensure_test_applications || return # For their type declarations.
+  ensure_proxied_queues || return
   say "ESLint and tsc on $# files"
   NODE_PATH=$PWD/$tools "$tools/.bin/eslint" --max-warnings 0 --no-warn-ignored "$@" || status=1
   for project in apps/host/dashboard apps/parley/{checking,editor,monitor} tests/e2e/dashboard \

@@ -15,6 +15,9 @@ ensure_test_applications() {
   ensure_node_packages node_redis_6 redis@6.4.0
 }
 
+# bee-queue needs an earlier node-redis than the other tests.
+ensure_proxied_queues() { ensure_node_packages node_queues bull@4.16.5 bee-queue@2.0.0; }
+
 # Debian has no huey. Without a Python of its own, the package lands directly in the prefix.
 ensure_huey() {
   if [[ -d build/huey/huey ]] || ! command -v micromamba >/dev/null; then return; fi
@@ -63,9 +66,8 @@ ensure_failover_clients() {
 
 verb_redis() {
   local name=${1:-} options=()
-  [[ $name =~ ^(suite|valkey-suite|applications|failover|outages|migration|follows|commands)$ ]] ||
-    fail "redis: expected suite, valkey-suite, applications, failover, outages, migration, \
-follows or commands; found '$name'"
+  local names='suite|valkey-suite|applications|failover|outages|proxy|migration|follows|commands'
+  [[ $name =~ ^($names)$ ]] || fail "redis: expected one of ${names//|/, }; found '$name'"
   shift
   verb_setup
   ensure_redis_server
@@ -88,6 +90,11 @@ follows or commands; found '$name'"
     failover)
       ensure_failover_clients
       options=(--faults kill cut-off --all)
+      ;;
+    proxy)
+      ensure_test_applications
+      ensure_proxied_queues
+      ensure_packages haproxy iproute2 nftables openssl
       ;;
     migration | follows) ensure_current_servers ;;
     applications | outages)

@@ -208,8 +208,9 @@ void NodeService::handle_trusted(const HttpRequest& request, HttpListener::Respo
 
 HttpResponse NodeService::readiness(std::string_view query) const {
   std::optional<InstanceId> only;
-  if (constexpr std::string_view key = "object="; query.starts_with(key)) {
-    const InstanceRoute* const route = tables_.instance(query.substr(key.size()));
+  const bool must_lead = query.starts_with("leader=");
+  if (must_lead || query.starts_with("object=")) {
+    const InstanceRoute* const route = tables_.instance(query.substr(query.find('=') + 1));
     if (route == nullptr || tables_.deployment.object(route->id) == nullptr ||
         !route->hosts.contains(self_)) {
       return json_failure(404, "expected the name of an object that this node hosts");
@@ -218,6 +219,11 @@ HttpResponse NodeService::readiness(std::string_view query) const {
   }
   const std::string because = unready_because(only);
   if (!because.empty()) return {.status = 503, .body = because + "\n"};
+  if (must_lead && only) {
+    const InstanceHealth* const object = health().find(*only);
+    if (object == nullptr || !object->verdict(health().now()).is_leader)
+      return {.status = 503, .body = "this node is not the leader\n"};
+  }
   const std::string full =
       control_.disk() == nullptr ? "" : control_.disk()->writes_refused_because(only);
   if (full.empty() && control_.disk() != nullptr && control_.disk()->is_full())

@@ -8,6 +8,7 @@
 
 #include "apps/control/revision/proof_assumptions.h"
 #include "apps/control/start/earlier_call_limit.h"
+#include "apps/host/deployment/address.h"
 #include "apps/host/deployment/explain.h"
 #include "apps/host/deployment/json_schema.h"
 #include "apps/host/deployment/object_profile.h"
@@ -18,12 +19,14 @@
 #include "apps/host/startup/own_file.h"
 #include "apps/host/startup/revision_reader.h"
 #include "apps/parley/server/config_revisions.h"
+#include "apps/parley/server/haproxy_file.h"
 #include "apps/parley/server/startup_check.h"
 #include "apps/parley/verbs/verb.h"
 #include "apps/text/json_writer.h"
 #include "apps/text/quantity.h"
 #include "apps/text/suggestion.h"
 #include "core/loader/loader.h"
+#include "core/text/text.h"
 
 namespace parley::verbs {
 namespace {
@@ -34,6 +37,7 @@ struct ConfigOptions {
   std::string first;
   std::string second;
   std::vector<std::string> nodes;
+  std::string bind = "127.0.0.1:6378";
   bool exploration = false;
   bool file_only = false;
   bool json = false;
@@ -226,6 +230,20 @@ int print_schema(const ConfigOptions& options) {
   return exit_code::ok;
 }
 
+int print_haproxy(const ConfigOptions& options) {
+  if (const std::string fault = address_fault(options.bind); !fault.empty()) {
+    return fail(exit_code::usage, fmt::format("--bind: expected HOST:PORT, found '{}': {}",
+                                              printable(options.bind), fault));
+  }
+  const DeploymentReading reading = read_without_secrets(options.file, options.directories, true);
+  say_what_is_wrong(reading.diagnostics, reading.sources, false);
+  if (!reading.ok()) return exit_code_of(reading);
+  const Result<std::string> text = haproxy_file(*reading.deployment, options.bind);
+  if (!text) return fail(text.error());
+  fmt::print("{}", *text);
+  return exit_code::ok;
+}
+
 CLI::App* add(CLI::App& config, Action& action, const std::string& name, const std::string& help,
               int (*run)(const ConfigOptions&), const std::shared_ptr<ConfigOptions>& options) {
   CLI::App* verb = config.add_subcommand(name, help);
@@ -282,6 +300,17 @@ void add_config(CLI::App& app, Action& action) {
   verb->footer("Example:\n  parley config schema > deployment.schema.json");
   // JSON is all there is; scripts that pass it everywhere are right here too.
   verb->add_flag("--json", options->json)->group("");
+
+  verb = add(*config, action, "haproxy",
+             "Print an HAProxy configuration that gives the Redis ports one address", print_haproxy,
+             options);
+  verb->footer(
+      "Example:\n  parley config haproxy configs/kv.toml > parley.cfg\n\n"
+      "Run HAProxy on each machine that has clients. It sends new connections to the leader,\n"
+      "and closes those of a node that has failed.");
+  verb->add_option("deployment", options->file, "Deployment file")->required();
+  verb->add_option("--bind", options->bind,
+                   "Address at which HAProxy accepts clients (default: " + options->bind + ")");
   add_config_revisions(*config, action);
 }
 

@@ -21,6 +21,14 @@ function connect() {
   return client.on('error', (error) => record('error', error));
 }
 
+/** The options of a client behind the proxy of ../proxy.py. */
+function proxyOptions() {
+  const { PROXY_PORT, PROXY_USER, PROXY_PASSWORD, PROXY_CA } = process.env;
+  const tls = PROXY_CA ? { ca: fs.readFileSync(PROXY_CA), servername: 'localhost' } : undefined;
+  return { host: '127.0.0.1', port: Number(PROXY_PORT), username: PROXY_USER,
+    password: PROXY_PASSWORD, tls };
+}
+
 /** @param {() => Promise<unknown>} action */
 async function retry(action) {
   for (;;) {
@@ -45,4 +53,4 @@ function performTasks(perform) {
   for (let i = 0; i < concurrency; ++i) performInTurn();
 }
 
-module.exports = { concurrency, connect, performTasks, record, retry };
+module.exports = { concurrency, connect, performTasks, proxyOptions, record, retry };

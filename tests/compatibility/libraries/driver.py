@@ -24,6 +24,15 @@ def connect() -> "redis.Redis[bytes]":
     return master
 
 
+def connect_to_proxy() -> "redis.Redis[bytes]":
+    """For ../proxy.py."""
+    port, user, password, authority = (
+        os.environ[f"PROXY_{name}"] for name in ("PORT", "USER", "PASSWORD", "CA")
+    )
+    return redis.Redis("localhost", int(port), username=user, password=password,
+                       ssl=bool(authority), ssl_ca_certs=authority)
+
+
 def retry(action: Callable[[], object]) -> None:
     while True:
         try:
