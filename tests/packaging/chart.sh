@@ -36,6 +36,7 @@ optional_values=(--set 'zoneSpread=required,clientTlsSecret=tls,sourceVolume.con
   --set 'backupVolume.persistentVolumeClaim.claimName=backups,config.backup.retention=24h'
   --set 'backupSecret=bucket,backupCaConfigMap=authority,serviceAccountName=backups'
   --set 'env[0].name=AWS_REGION,env[0].value=eu-west-1'
+  --set 'proxy.enabled=true,proxy.image=registry/haproxy:2.6,proxy.nodeSelector.role=web'
   --set 'resp.ordered_pipelines=false,resp.serve={kv}')
 
 check_optional_values() {
@@ -47,6 +48,7 @@ check_optional_values() {
     'directory = "/var/backups/parley"' 'retention = "24h"' \
     'secretName: "bucket"' 'value: /run/parley-s3/credentials' 'mountPath: /run/parley-s3' \
     'name: "authority"' 'value: /run/parley-s3-ca/ca.crt' 'mountPath: /run/parley-s3-ca' \
+    'internalTrafficPolicy: Local' 'image: "registry/haproxy:2.6"' '{"role":"web"}' \
     'serviceAccountName: "backups"' '{"name":"AWS_REGION","value":"eu-west-1"}' \
     'mountPath: '{/run/parley-tls,/var/backups/parley,/opt/parley/plugins,/opt/parley/sources}; do
     grep -q -F "$text" optional.yaml || fail "expected $text"
@@ -110,6 +112,15 @@ check_mechanisms() {
   prints '"ghash_aes"' rendered_file deployment --set 'keys.mechanisms={ghash_aes,hmac_sha256}'
 }
 
+# The chart's proxy differs from the command's only in the names, and in needing all of them.
+check_proxy() {
+  parley config haproxy big.toml --bind 0.0.0.0:6379 >haproxy.cfg
+  diff <(sed '/^ *#/d; s/[.]big-peers//; s/,none//' haproxy.cfg) \
+    <(helm template big "$chart" "${every_value[@]}" --set proxy.enabled=true \
+      --show-only templates/proxy.yaml | kubectl annotate --local -f - a=b -o json |
+      jq -j '.. | .["haproxy.cfg"]? // empty')
+}
+
 check_offline() {
   helm lint --strict "$chart"
   helm lint --strict "$chart" "${every_value[@]}"
@@ -126,6 +137,7 @@ check_offline() {
   (umask 077 && echo secret >redis.password)
   sed -i "s,/run/parley,$work," big.toml
   prints big-4 parley config show big.toml
+  check_proxy
   # The chart, the compose file and the Jobs name the image of this version.
   local version file
   version=$(parley --version)

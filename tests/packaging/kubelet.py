@@ -6,7 +6,8 @@ Usage: kubelet.py WORK IMAGE=BUILD_FOLDER...
 It runs the pods of the namespace "store" on the bridge "pods", and reports their status. As in a
 real cluster, each pod gets a new address, pods see a changed ConfigMap or Secret at different
 times, and a terminating pod sees no change at all. It runs only the readiness probe. It leaves
-the pods that the file WORK/unschedulable lists pending.
+the pods that the file WORK/unschedulable lists pending. A Service of a single pod becomes a second
+address of that pod, and no other Service works.
 """
 
 import http.client
@@ -17,7 +18,7 @@ import sys
 import time
 from pathlib import Path
 
-from pod_sandbox import Json, Sandbox
+from pod_sandbox import Json, Sandbox, ip
 
 PODS = "/api/v1/namespaces/store/pods"
 # A real kubelet takes a minute or more.
@@ -35,6 +36,7 @@ class Kubelet:
         self.sandboxes: dict[str, Sandbox] = {}
         self.volumes_due: dict[str, float] = {}
         self.reported: dict[str, Json] = {}
+        self.routed: set[tuple[str, str]] = set()
         self.hosts = ""
 
     def request(self, method: str, path: str, body: Json | None = None) -> Json:
@@ -59,13 +61,27 @@ class Kubelet:
     def admit(self, pod: Json) -> None:
         name = pod["metadata"]["name"]
         # Only a pod on a node is deleted gracefully.
-        binding = {"metadata": {"name": name}, "target": {"kind": "Node", "name": name}}
+        node = "clients" if "parley/proxies" in pod["metadata"].get("labels", {}) else name
+        binding = {"metadata": {"name": name}, "target": {"kind": "Node", "name": node}}
         self.request("POST", f"{PODS}/{name}/binding", binding)
         sandbox = Sandbox(pod, self.work, next(self.addresses), self.images)
         self.sandboxes[pod["metadata"]["uid"]] = sandbox
 
+    def route_services(self) -> str:
+        """Returns their lines of the hosts file."""
+        lines = ""
+        for service in self.request("GET", "/api/v1/namespaces/store/services")["items"]:
+            pod = service["spec"]["selector"].get("statefulset.kubernetes.io/pod-name")
+            address = service["spec"]["clusterIP"]
+            lines += f"{address} {service['metadata']['name']}.store.svc\n" if pod else ""
+            for uid, sandbox in self.sandboxes.items():
+                if sandbox.name == pod and (uid, address) not in self.routed:
+                    ip(f"-n {pod} address add {address}/32 dev eth0")
+                    self.routed.add((uid, address))
+        return lines
+
     def publish_names(self) -> None:
-        hosts = "127.0.0.1 localhost\n" + "".join(
+        hosts = "127.0.0.1 localhost\n" + self.route_services() + "".join(
             f"{each.address} {each.name}.{each.spec.get('subdomain')}.store.svc {each.name}\n"
             for each in self.sandboxes.values()
         )

@@ -69,6 +69,7 @@ class Sandbox:
         ip(f"-n {self.name} address add {address}/24 dev eth0")
         ip(f"-n {self.name} link set eth0 up")
         ip(f"-n {self.name} link set lo up")
+        ip(f"-n {self.name} route add default dev eth0")  # For the addresses of Services.
 
     def volume(self, name: str) -> Path:
         volume = next(each for each in self.spec["volumes"] if each["name"] == name)
@@ -129,7 +130,8 @@ class Sandbox:
         user = f"--userspec={self.spec['securityContext']['runAsUser']}:{self.group}"
         settings = [f"{name}={value}" for name, value in variables.items()]
         commands.append(
-            ["exec", "chroot", user, str(root), "env", "-i", "PATH=/image:/usr/bin", *settings]
+            ["exec", "chroot", user, str(root), "env", "-i", "PATH=/image:/usr/bin:/usr/sbin"]
+            + settings
             + words
         )
         script = " && ".join(map(shlex.join, commands))

@@ -16,10 +16,10 @@ start_controllers() {
   touch hosts unschedulable
   mount --bind hosts /etc/hosts
   kube-controller-manager --kubeconfig "$KUBECONFIG" --secure-port 0 --leader-elect=false \
-    --controllers statefulset,deployment,job,replicaset,garbagecollector,pvc-protection \
+    --controllers statefulset,daemonset,deployment,job,replicaset,garbagecollector,pvc-protection \
     >logs/kube-controller-manager 2>&1 &
   python3 -B "${source_dir:?}/tests/packaging/kubelet.py" "${work:?}" "${version/ /:}=${build:?}" \
-    "parley:previous=${PARLEY_PREVIOUS_BUILD:-$build}" >logs/kubelet 2>&1 &
+    "parley:previous=${PARLEY_PREVIOUS_BUILD:-$build}" "haproxy=$build" >logs/kubelet 2>&1 &
   parley init cluster --schema 2 \
     --hosts "$(seq 0 6 | sed 's/.*/parley-&=parley-&/' | paste -s -d ,)"
   deliver
@@ -136,6 +136,28 @@ lose_every_volume() {
   for pod in parley-{0,1,2}; do eventually prints 'condition="no_data"' get "$pod" /metrics; done
   prints Founded in_pod parley-0 parley apply /etc/parley/parley.toml --found
   eventually prints OK redis parley-2 SET greeting hello
+}
+
+# The DaemonSet has a pod only while there is a Node.
+use_proxy() {
+  local proxy leader waiter
+  kubectl create -f - <<<'{"apiVersion": "v1", "kind": "Node", "metadata": {"name": "clients"}}'
+  kubectl patch node clients -p '{"spec": {"taints": []}}'
+  upgrade --set proxy.enabled=true,proxy.image=haproxy --wait
+  proxy=$(kubectl get pods -l parley/proxies=parley -o 'jsonpath={.items[0].metadata.name}')
+  eventually prints parley_role:owner redis "$proxy" INFO parley
+  leader=$(redis "$proxy" INFO parley | tr -d '\r' | sed -n 's/^node://p')
+  redis "$proxy" BLPOP absent 0 >waiter.log 2>&1 &
+  waiter=$!
+  eventually prints blocked_clients:1 redis "$leader" INFO clients
+  ip link set "$leader" down
+  if wait "$waiter"; then fail "expected the blocked client to lose its connection"; fi
+  grep -E 'closed the connection|reset by peer' waiter.log
+  eventually prints hello redis "$proxy" GET greeting
+  ip link set "$leader" up
+  upgrade --set proxy.enabled=false
+  settles 3
+  no_pod_has_restarted
 }
 
 scale() {
@@ -328,6 +350,11 @@ install_first_schema() {
 step "the controller manager, and a stand-in for the kubelet" start_controllers
 step "the chart installs" install_release
 step "a rollback to the installation keeps the store" roll_back_to_installation
+if available haproxy; then
+  step "the proxy prefers the leader, and closes the connections of a dead pod" use_proxy
+else
+  skip "the proxy needs haproxy"
+fi
 step "it grows from 3 to 5 pods under a writer" under_writer scale 5
 step "a new object and a setting make one revision" change_object_and_setting
 step "a rollback finishes, and deletes data only if apply.delete names it" roll_back

@@ -43,6 +43,7 @@ test_packages() {
   ensure_packages lintian man-db debootstrap debian-archive-keyring iproute2 zsh fish
   command -v systemd-analyze >/dev/null || ensure_packages_quietly systemd
   if [[ $* =~ debian ]]; then ensure_s3_server; fi
+  if [[ $* =~ chart ]]; then ensure_packages haproxy; fi
   if [[ $* =~ chart|image ]]; then ensure_kubernetes_tools; fi
   if [[ $* =~ editor ]]; then
     ensure_editor_tools

@@ -99,6 +99,18 @@ nodeSelector: {}
 tolerations: []
 podAnnotations: {}
 
+# HAProxy on every machine, behind the Service RELEASE-proxy. Unlike the Service RELEASE, it closes
+# the connections to a pod whose machine has died. It needs Kubernetes 1.26.
+proxy:
+  enabled: false
+  # HAProxy 2.6 or later. The default is docker.io/library/haproxy:3.2.
+  image: ""
+  # The default requests 50m of CPU and 64Mi of memory.
+  resources: {}
+  # These must admit every machine that has clients, because a client uses only its machine's proxy.
+  nodeSelector: {}
+  tolerations: []
+
 # Needs the Prometheus Operator.
 serviceMonitor:
   enabled: false

@@ -22,6 +22,10 @@ securityContext:
 {{- define "parley.container" -}}
 image: {{ printf "%s:%s" .Values.image.repository (.Values.image.tag | default .Chart.AppVersion) | quote }}
 imagePullPolicy: {{ .Values.image.pullPolicy }}
+{{ include "parley.restrictions" . }}
+{{- end }}
+
+{{- define "parley.restrictions" -}}
 securityContext:
   allowPrivilegeEscalation: false
   readOnlyRootFilesystem: true
