@@ -51,16 +51,29 @@ backend {name}.leader
     option httpchk GET /readyz?leader={object}
 {checks})";
 
+/// The port of [resp], or else the further Redis port that has taken its place.
+std::string proxied_port(const Deployment& deployment) {
+  std::string further;
+  for (PrincipalId node{0}; node.value < deployment.principals.size(); ++node.value) {
+    std::string port = first_redis_port(deployment, node);
+    if (port == resp_port_name) return port;
+    if (further.empty() && !is_unix_address(listen_address(deployment, node, port)))
+      further = std::move(port);
+  }
+  return further;
+}
+
 /// Empty if HAProxy on another machine can check the node and pass clients to it.
-std::string haproxy_obstacle(const PrincipalEntry& node, const std::string& bind) {
+std::string haproxy_obstacle(const PrincipalEntry& node, const std::string& port,
+                             const std::string& redis, const std::string& bind) {
   if (node.metrics.empty()) {
     return node.name +
            ": expected a `metrics` address, at which HAProxy checks the node; found none";
   }
-  if (bind == reachable_address(node, node.resp))
+  if (bind == reachable_address(node, redis))
     return "--bind: expected a free address, found the Redis port of " + node.name;
   if (has_loopback_host(node.address) || has_wildcard_host(node.address)) return {};
-  for (const auto& [key, address] : {std::pair{"resp", node.resp}, {"metrics", node.metrics}}) {
+  for (const auto& [key, address] : {std::pair{port, redis}, {"metrics", node.metrics}}) {
     if (!has_loopback_host(address)) continue;
     return fmt::format("{}: expected a `{}` address that other machines can reach, found {}",
                        node.name, key, address);
@@ -78,9 +91,12 @@ Result<std::string> haproxy_file(const Deployment& deployment, const std::string
   std::string servers;
   std::string ready_checks;
   std::string leader_checks;
-  for (const PrincipalEntry& node : deployment.principals) {
-    if (node.removed || node.resp.empty()) continue;
-    if (std::string obstacle = haproxy_obstacle(node, bind); !obstacle.empty())
+  const std::string port = proxied_port(deployment);
+  for (PrincipalId id{0}; id.value < deployment.principals.size(); ++id.value) {
+    const PrincipalEntry& node = deployment.principals[id.value];
+    const std::string redis = listen_address(deployment, id, port);
+    if (node.removed || redis.empty() || is_unix_address(redis)) continue;
+    if (std::string obstacle = haproxy_obstacle(node, port, redis, bind); !obstacle.empty())
       return Error{ErrorCode::Configuration, std::move(obstacle)};
     if (!object.empty()) {
       choices +=
@@ -88,7 +104,7 @@ Result<std::string> haproxy_file(const Deployment& deployment, const std::string
     }
     servers +=
         fmt::format("    server {0} {1} track {2}.ready/{0} on-marked-down shutdown-sessions\n",
-                    node.name, reachable_address(node, node.resp), name);
+                    node.name, reachable_address(node, redis), name);
     const std::string check =
         fmt::format("    server {} {} check", node.name, reachable_address(node, node.metrics));
     ready_checks += check + " inter 500ms fastinter 200ms fall 3 rise 1\n";
