@@ -45,6 +45,7 @@ bool LargeKey::on_write(RedisMirror& mirror, const RedisWrite& write, std::uint6
     for (const std::int64_t position : written->positions) reading_->cluster_values.erase(position);
     if (written->head != parts_.head) reading_->heads[offset] = written->head;
   }
+  for (const std::string& name : written->names) differed_.erase(name);
   parts_.head = written->head;
   parts_.names.merge(written->names);
   parts_.positions.merge(written->positions);
@@ -114,7 +115,11 @@ void LargeKey::read_positions(ComparedSides sides, std::int64_t length, Reading&
 
 bool LargeKey::judge() {
   const Reading reading = std::exchange(reading_, std::nullopt).value();
-  bool is_equal = !reading.has_failed && !reading.has_other_outline && reading.differing.empty();
+  // A trim removes entries without naming them, so a part counts only if it differs twice in a row.
+  const std::set<std::string> before = std::exchange(differed_, reading.differing);
+  bool is_equal = !reading.has_failed && !reading.has_other_outline &&
+                  std::ranges::none_of(
+                      differed_, [&](const std::string& name) { return before.contains(name); });
   drift_ = 0;
   for (const ListPage& page : reading.pages) {
     const std::int64_t head = std::prev(reading.heads.upper_bound(page.offset))->second;

@@ -60,6 +60,7 @@ class LargeKey {
   std::string name_;
   std::string type_;
   KeyParts parts_;
+  std::set<std::string> differed_;  ///< In the last reading, and not named since.
   bool was_trimmed_ = false;
   std::int64_t drift_ = 0;  ///< How far the source's head was from ours in the last reading.
   std::optional<Reading> reading_;

@@ -126,8 +126,9 @@ std::optional<DatabaseKey> LargeKeys::next_due() const {
 
 bool LargeKeys::advance(ComparedSides sides, const DatabaseKey& key) {
   if (Entry& entry = entries_.at(key); entry.key && entry.key->has_reading()) {
-    entry.is_new = false;
     if (!entry.key->judge()) return entries_.erase(key), false;
+    // What has differed in the first reading is decided by the second.
+    if (std::exchange(entry.was_judged, true) || !entry.key->has_parts()) entry.is_new = false;
     entry.check_source(audit_);
     return true;
   }

@@ -135,8 +135,8 @@ TEST_F(UsersTest, ARefusedCommandLeavesNoSecretBehind) {
 
 TEST_F(UsersTest, TheRecordsOfAScriptOmitThePasswordThatItPassesOn) {
   say(3, "MONITOR");
-  say(0, R"(EVAL "redis.call('AUTH', ARGV[1])" 0 s3cret) ");
-      say(0, "EVALSHA 00 1 k AUTH s3cret; EVALSHA 00 1 k hello");
+  say(0, R"lua(EVAL "redis.call('AUTH', ARGV[1])" 0 s3cret)lua");
+  say(0, "EVALSHA 00 1 k AUTH s3cret; EVALSHA 00 1 k hello");
   EXPECT_THAT(heard(3), ::testing::AllOf(Not(HasSubstr("s3cret")), HasSubstr("hello")));
 }
 
