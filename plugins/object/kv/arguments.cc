@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <charconv>
+#include <cstring>
 #include <tuple>
 #include <utility>
 
@@ -13,6 +14,19 @@ namespace {
 
 char lower(char c) {
   return c >= 'A' && c <= 'Z' ? static_cast<char>(c - 'A' + 'a') : c;
+}
+
+/// Compares eight characters at once. Each sum sets the top bit of a byte from some character on.
+bool has_eight_of(const char* word, const char* lower_word) {
+  constexpr std::uint64_t each = 0x0101'0101'0101'0101;
+  std::uint64_t text = 0;
+  std::uint64_t wanted = 0;
+  std::memcpy(&text, word, sizeof text);
+  std::memcpy(&wanted, lower_word, sizeof wanted);
+  const std::uint64_t low = text & (each * 0x7F);
+  const std::uint64_t capitals =
+      (low + each * (0x80 - 'A')) & ~(low + each * (0x7F - 'Z')) & ~text & (each * 0x80);
+  return (text | capitals >> 2) == wanted;
 }
 
 // Parts of a pattern that are no character.
@@ -58,8 +72,16 @@ std::string lower_case(std::string_view word) {
 }
 
 bool is_word(std::string_view word, std::string_view lower_word) {
-  return std::equal(word.begin(), word.end(), lower_word.begin(), lower_word.end(),
-                    [](char one, char other) { return lower(one) == other; });
+  if (word.size() != lower_word.size()) return false;
+  // Each command of a user is compared with several prefixes, which all begin with "parley.".
+  std::size_t at = 0;
+  for (; at + 8 <= word.size(); at += 8) {
+    if (!has_eight_of(&word[at], &lower_word[at])) return false;
+  }
+  for (; at < word.size(); ++at) {
+    if (lower(word[at]) != lower_word[at]) return false;
+  }
+  return true;
 }
 
 std::optional<std::int64_t> parse_integer(std::string_view word) {

@@ -162,6 +162,12 @@ bool set_compares(Words words) {
   });
 }
 
+/// Whether the second word is always there, and is the command's only key.
+bool has_one_key(const CommandSpec& spec) {
+  return spec.first_key == 1 && spec.last_key == 1 && spec.key_count_at == 0 &&
+         spec.more_keys == nullptr && (spec.arity > 1 || spec.arity < -1);
+}
+
 /// Keeps the first key, and adds the last destination that an option names.
 void use_key_options(std::string_view name, Words words, std::vector<KeyUse>& uses) {
   uses.resize(1);
@@ -265,6 +271,7 @@ void KeyUses::list(Words words, std::vector<KeyUse>& uses) const {
   }
   const std::string_view first =
       spec_->name == "set" && set_compares(words) ? key_is_changed : first_;
+  if (kind_ == Kind::Plain && has_one_key(*spec_)) return uses.push_back({words[1], first});
   for_each_key(*spec_, words, [&](std::string_view key) {
     uses.push_back({key, uses.empty() ? first : others_});
   });

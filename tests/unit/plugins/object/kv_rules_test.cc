@@ -57,6 +57,17 @@ TEST(CompiledRulesTest, VerdictsAndStepsDoNotDependOnEarlierCommands) {
   }
 }
 
+TEST(CompiledRulesTest, AWordMatchesOnlyInTheOtherCaseOfItsLetters) {
+  const std::string_view name = "parley.az@[`{\xc1\xe1.0z";
+  for (std::size_t at = 0; at < name.size(); ++at) {
+    for (int code = 0; code < 256; ++code) {
+      std::string word{name};
+      word[at] = static_cast<char>(code);
+      EXPECT_EQ(is_word(word, name), lower_case(word) == name) << at << ' ' << code;
+    }
+  }
+}
+
 TEST(CompiledRulesTest, AChangedRecordIsCompiledAgain) {
   server::RulesCache cache;
   EXPECT_EQ(verdict_of(cache.rules_of(7, "on\n~* +get", 1), "get k"), "ok 1");
