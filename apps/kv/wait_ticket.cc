@@ -19,6 +19,12 @@ std::int64_t object_time_ms(SessionHost& host, const Object* replica) {
                                             managed == nullptr ? 0 : managed->logged_time_ms()));
 }
 
+bool finds_element(const Object& replica, std::uint32_t database, const Words& words) {
+  const CommandReply rehearsed = rehearse(*replica.clone(), database, words);
+  return !std::holds_alternative<CommandReply::Nil>(rehearsed.value) &&
+         !std::holds_alternative<CommandReply::Failure>(rehearsed.value);
+}
+
 }  // namespace
 
 Words WaitTerms::wrap(std::uint64_t life, std::uint64_t client, const Words& words) const {
@@ -38,10 +44,7 @@ Words WaitTicket::wrap(const Words& words, SessionHost& host) {
   bool expects_element = late_attempts_ > 0;
   if (replica != nullptr && consumes_) {
     revision_ = std::max(revision_, revision_of(*replica));
-    const CommandReply rehearsed = rehearse(*replica->clone(), database_, words);
-    expects_element =
-        expects_element || (!std::holds_alternative<CommandReply::Nil>(rehearsed.value) &&
-                            !std::holds_alternative<CommandReply::Failure>(rehearsed.value));
+    expects_element = expects_element || finds_element(*replica, database_, words);
   }
   std::int64_t fresh_until_ms =
       expects_element ? object_time_ms(host, replica) + fresh_time() / 1ms : 0;

@@ -158,7 +158,8 @@ bool transaction_may_deprive(const Call& call) {
 void end_wait(Call& call, const std::vector<WaitSource>& sources, std::string_view client) {
   for (const WaitSource& source : sources) {
     call.state.waits.erase(source.key, client);
-    if (!current_hold(call.state, source.key, call.keys.now_ms()))
+    if (call.state.waits.hold_of(source.key) &&
+        !current_hold(call.state, source.key, call.keys.now_ms()))
       call.state.waits.end_hold(source.key);
   }
 }

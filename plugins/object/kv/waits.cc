@@ -16,11 +16,16 @@ struct WaitName {
 };
 
 std::string wait_name(const DatabaseKey& key, std::string_view client) {
-  Bytes name;
-  Writer out{name};
-  out.varint(key.database);
-  out.text(key.key);
-  return std::string{text_of(name)}.append(client);
+  static_assert(databases_count <= 0x80, "the number of a database is a varint of one byte");
+  constexpr std::size_t usual_head_size = 4;
+  std::string name;
+  name.reserve(usual_head_size + key.key.size() + client.size());
+  name += static_cast<char>(key.database);
+  std::size_t size = key.key.size();  // As a varint.
+  for (; size >= 0x80; size >>= 7) name += static_cast<char>(size | 0x80);
+  name += static_cast<char>(size);
+  name.append(key.key).append(client);
+  return name;
 }
 
 /// The database of a malformed name is out of range.

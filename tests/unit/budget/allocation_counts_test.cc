@@ -131,6 +131,32 @@ TEST(AllocationCountsTest, AUsersCommandAllocatesNoMoreThanTheDefaultUsers) {
   }
 }
 
+// Goal: a lookup among the blocked clients builds its name once, and no job looks for more of them.
+TEST(AllocationCountsTest, AJobForAnIdleWorkerAllocatesTheSameBesideManyWorkers) {
+  constexpr std::size_t blocks_max = 40;
+  const auto logged = [](const std::string& line) {
+    return encode_command({1 | stamp_deferrable_bit, split_words(line).value()});
+  };
+  const auto attempt = [&](std::size_t worker) {
+    return logged("parley.wait 1234567890123456789:" + std::to_string(worker) +
+                  " 60000 0 1000 brpop jobs 0");
+  };
+  for (const std::size_t workers : collection_sizes) {
+    KeyValues store;
+    store.set_cluster_version(cluster_version_supported);
+    for (std::size_t worker = 0; worker < workers; ++worker) store.apply(attempt(worker));
+    const Bytes push = logged("lpush jobs mail");
+    const Bytes pop = attempt(0);
+    const std::size_t before = allocated_blocks;
+    store.apply(push);
+    const Bytes job = store.apply(pop);
+    const Bytes nothing = store.apply(pop);
+    EXPECT_LE(allocated_blocks - before, blocks_max) << workers << " workers";
+    EXPECT_EQ(store.describe(job), "1) \"jobs\"\n2) \"mail\"");
+    EXPECT_EQ(store.describe(nothing), "(nil)");
+  }
+}
+
 // Goal: from the request's bytes to the reply's, a direct read builds no call and no reply value.
 TEST(AllocationCountsTest, ADirectReadAllocatesAtMostItsSelectionOfElements) {
   constexpr std::pair<const char*, std::size_t> reads[] = {
