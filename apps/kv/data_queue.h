@@ -85,6 +85,9 @@ class DataQueue {
   bool can_read_directly() const;
   /// Asks for the permission. `answer` takes a failure to get it.
   Ask take_for_direct_read();
+  /// If one command was asked for, as many of its words as fit into `room`; otherwise none. They
+  /// are valid until the queue changes.
+  WordViews lone_read(std::span<std::string_view> room) const;
   /// Appends the replies to the first of the commands asked for, and returns their number. It stops
   /// at about `room` bytes, and before a command that needs a call.
   std::size_t read_directly(ReadPermit& permit, std::size_t room, SessionHost& host,

@@ -29,6 +29,15 @@ Ask DataQueue::take_for_direct_read() {
   return {.port = port_call, .value = {}, .is_direct_read = true};
 }
 
+WordViews DataQueue::lone_read(std::span<std::string_view> room) const {
+  if (asked_ != 1) return {};
+  room = room.first(std::min<std::size_t>(room.size(), entries_.front().words_count));
+  Reader in{encoded_};
+  in.text();  // Its number of words.
+  for (std::string_view& word : room) word = in.text();
+  return room;
+}
+
 /// Puts the words of some commands from that position on into the permit.
 void DataQueue::decode_commands(std::size_t first, ReadPermit& permit) const {
   const std::span<const Entry> entries = std::span{entries_}.subspan(

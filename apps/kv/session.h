@@ -54,6 +54,7 @@ class Session {
   /// Answers an Ask for a direct read, with about `room` bytes of replies at most. Without a
   /// permit, the next Ask is a call.
   void read_directly(ReadPermit* permit, std::size_t room);
+  WordViews lone_read(std::span<std::string_view> room) const { return data_.lone_read(room); }
   /// Effect: the call was never made.
   void refuse(std::string_view why);
 
