@@ -4,8 +4,6 @@
 #include <algorithm>
 #include <charconv>
 
-#include "apps/kv/access/secrets.h"
-
 namespace parley::resp {
 namespace {
 
@@ -121,8 +119,8 @@ std::optional<CommandReply> check_subcommand(const Words& words,
   const auto found = std::ranges::find_if(
       table, [&](const Subcommand& each) { return equal_words(each.name, words[1]); });
   if (found == table.end()) {
-    return failure("ERR unknown subcommand " + quoted_word(shown_name(words[1])) + ". Try " +
-                   command + " HELP.");
+    return failure("ERR unknown subcommand " + quoted_word(words[1]) + ". Try " + command +
+                   " HELP.");
   }
   const auto count = static_cast<std::int64_t>(words.size());
   if (found->arity >= 0 ? count == found->arity : count >= -found->arity) return std::nullopt;

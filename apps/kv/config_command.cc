@@ -4,7 +4,6 @@
 #include <algorithm>
 #include <utility>
 
-#include "apps/kv/access/secrets.h"
 #include "apps/kv/command_words.h"
 #include "apps/kv/replica_queries.h"
 #include "apps/kv/store_info.h"
@@ -165,14 +164,14 @@ CommandReply plan_changes(const std::vector<ConfigEntry>& all, const Words& word
   std::set<std::string> names;
   for (std::size_t i = 2; i < words.size(); i += 2) {
     if (!names.insert(lower_case(words[i])).second)
-      return config_set_failed(shown_name(words[i]), "duplicate parameter");
+      return config_set_failed(words[i], "duplicate parameter");
   }
   for (std::size_t i = 2; i < words.size(); i += 2) {
     const auto entry = std::ranges::find_if(
         all, [&](const ConfigEntry& each) { return equal_words(each.name, words[i]); });
     if (entry == all.end()) {
       return failure("ERR Unknown option or number of arguments for CONFIG SET - " +
-                     quoted_word(shown_name(words[i])));
+                     quoted_word(words[i]));
     }
     if (entry->is_replicated) {
       changes.replicated.insert(changes.replicated.end(), {entry->name, words[i + 1]});

@@ -173,7 +173,7 @@ ParsedCommand Session::classify(WordViews words) {
   if (command.own == nullptr) {
     command.info = last_info_;
     host.count_command(false, last_info_ ? last_info_->index : facts.commands.names().size());
-    command.refusal = refusal_without_secrets(facts.object, facts.commands, command.info, words);
+    command.refusal = refusal_before_call(facts.object, facts.commands, command.info, words);
     if (!facts.has_object()) command.refusal = failure(no_data_commands);
     // A transaction goes to one node only.
     if (facts.all_primaries && last_info_ != nullptr && last_info_->covers_all_keys &&

@@ -69,23 +69,6 @@ bool words_may_hold_secret(std::span<const Word> words) {
          (names_password_command(words.back()) && leading_name(words.back()) != words.back());
 }
 
-/// Whether the word has the form of a rule for commands, keys or channels, and not of a password.
-bool looks_like_rule(std::string_view word) {
-  return word.find_first_of("+-~%&") == 0 &&
-         lower_case(word).find_first_not_of("abcdefghijklmnopqrstuvwxyz@|._-*:~", 1) ==
-             std::string::npos;
-}
-
-/// The store quotes the rule that it refuses, which may be a password that lacks its `>`.
-CommandReply without_quoted_secret(std::string error) {
-  const std::size_t open = error.find('\'');
-  const std::size_t close = error.ends_with("'.") ? error.size() - 2 : error.rfind("': ");
-  if (close != std::string::npos && open < close &&
-      !looks_like_rule(std::string_view{error}.substr(open + 1, close - open - 1)))
-    error.replace(open + 1, close - open - 1, redacted_word);
-  return failure(std::move(error));
-}
-
 /// The newest cluster version accepts whatever an earlier one does.
 CommandReply reply_of_newest(const Object& empty, const Words& words) {
   const std::unique_ptr<Object> store = empty.clone();
@@ -99,15 +82,15 @@ std::optional<CommandReply> refusal_of_user_change(const Object& empty, Words wo
   for (std::string& rule : std::span{words}.subspan(std::min<std::size_t>(words.size(), 3))) {
     if (rule.starts_with('!')) rule.front() = '#';
   }
-  const CommandReply reply = reply_of_newest(empty, words);
+  CommandReply reply = reply_of_newest(empty, words);
   if (error_in(reply).empty()) return std::nullopt;
-  return without_quoted_secret(std::string{error_in(reply)});
+  return reply;
 }
 
 /// Whether a value is accepted depends on the other settings, so only the names are tried.
 std::optional<CommandReply> refusal_of_setting_names(const Object& empty, WordViews words) {
   for (std::size_t i = 1; i < words.size(); i += 2) {
-    CommandReply reply = reply_of_newest(empty, {std::string{words[0]}, shown_name(words[i]), ""});
+    CommandReply reply = reply_of_newest(empty, {std::string{words[0]}, std::string{words[i]}, ""});
     if (error_in(reply).starts_with("ERR Unknown option")) return reply;
   }
   return std::nullopt;
@@ -129,16 +112,9 @@ bool may_hold_secret(std::span<const std::string> words) {
   return words_may_hold_secret(words);
 }
 
-std::optional<CommandReply> refusal_without_secrets(const Object& empty,
-                                                    const DataCommands& commands,
-                                                    const CommandInfo* info, WordViews words) {
+std::optional<CommandReply> refusal_before_call(const Object& empty, const DataCommands& commands,
+                                                const CommandInfo* info, WordViews words) {
   std::optional<CommandReply> refusal = commands.refusal(info, words);
-  if (info == nullptr && refusal) {
-    // An unknown command may be a misspelt AUTH.
-    Words shown{shown_name(words[0])};
-    if (words.size() > 1) shown.emplace_back(redacted_word);
-    return commands.ask_empty(shown);
-  }
   if (refusal || info == nullptr || !info->administers) return refusal;
   if (equal_words(words[0], "PARLEY.ACL"))
     return refusal_of_user_change(empty, Words(words.begin(), words.end()));
@@ -151,7 +127,7 @@ std::optional<CommandReply> refusal_of_carried(const Object& empty, const DataCo
   const std::optional<Words> split = words.size() == 1 ? split_call(words[0]) : std::nullopt;
   if (split) words = *split;
   const std::vector<std::string_view> views{words.begin(), words.end()};
-  return refusal_without_secrets(empty, commands, commands.find(views.front()), views);
+  return refusal_before_call(empty, commands, commands.find(views.front()), views);
 }
 
 }  // namespace parley::resp

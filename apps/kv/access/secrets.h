@@ -1,7 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Decides which words of a command may be a password. A mistyped command can have one anywhere, so
-// only words that are known to be harmless are repeated. A command that carries a password is
+// only words that are known to be harmless are recorded. A command that carries a password is
 // refused by the node that received it, because a call would reach the log and the traces. Pure.
 #pragma once
 
@@ -19,11 +19,10 @@ std::string shown_name(std::string_view word);
 bool may_hold_secret(WordViews words);
 bool may_hold_secret(std::span<const std::string> words);
 
-/// As DataCommands::refusal, but the error repeats no secret. It also refuses a change of users or
-/// settings that the store would refuse whatever its state is. `empty` is an empty store.
-std::optional<CommandReply> refusal_without_secrets(const Object& empty,
-                                                    const DataCommands& commands,
-                                                    const CommandInfo* info, WordViews words);
+/// As DataCommands::refusal. It also refuses a change of users or settings that the store would
+/// refuse whatever its state is. `empty` is an empty store.
+std::optional<CommandReply> refusal_before_call(const Object& empty, const DataCommands& commands,
+                                                const CommandInfo* info, WordViews words);
 /// The same for a command that another one carries, which may be written as one text.
 std::optional<CommandReply> refusal_of_carried(const Object& empty, const DataCommands& commands,
                                                std::span<const std::string> words);

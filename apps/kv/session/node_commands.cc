@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "apps/kv/access/acl_command.h"
-#include "apps/kv/access/secrets.h"
 #include "apps/kv/command_words.h"
 #include "apps/kv/config_command.h"
 #include "apps/kv/node_status.h"
@@ -152,12 +151,9 @@ void NodeCommands::hello(const Consultation& asked) {
       name = &words[i + 1];
       i += 2;
     } else {
-      // Any other word may be a password whose AUTH is missing.
-      const bool is_option = equal_words(words[i], "AUTH") || equal_words(words[i], "SETNAME");
-      return replies.refuse(
-          ErrorKind::Command,
-          "ERR Syntax error in HELLO option " +
-              quoted_word(is_option ? std::string_view{words[i]} : redacted_word));
+      return replies.refuse(ErrorKind::Command,
+                            "ERR Syntax error in HELLO option '" +
+                                words[i].substr(0, ClientProfile::name_bytes_max) + "'");
     }
   }
   if (!access_.is_authenticated()) {

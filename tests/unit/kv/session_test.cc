@@ -157,7 +157,7 @@ TEST_F(SessionTest, HelloChoosesTheVersion) {
   EXPECT_EQ(three.substr(0, 4), "%7\r\n");
   EXPECT_EQ(client.say("GET none\r\n"), "_\r\n");
   EXPECT_EQ(client.say("HELLO 4\r\n"), "-NOPROTO unsupported protocol version\r\n");
-  EXPECT_EQ(client.say("HELLO 3 FROB\r\n"), "-ERR Syntax error in HELLO option '(redacted)'\r\n");
+  EXPECT_EQ(client.say("HELLO 3 FROB\r\n"), "-ERR Syntax error in HELLO option 'FROB'\r\n");
   EXPECT_EQ(client.say("HELLO 2 SETNAME me\r\n").substr(0, 5), "*14\r\n");
   EXPECT_EQ(client.say("CLIENT GETNAME\r\n"), "$2\r\nme\r\n");
   client.say("HELLO 3\r\n");
