@@ -12,16 +12,23 @@ namespace {
 /// Objects are counted in whole units, so that quotas do not change with every write.
 constexpr std::uint64_t share_unit = std::uint64_t{1} << 20;
 
+/// One log entry can replace all data, and keeps the old values until it has been applied. No
+/// replica may refuse that entry for its own lack of memory, so objects share only what fits twice.
+std::uint64_t safe_capacity(const MemoryUse& use) {
+  return use.capacity_for_two == 0 ? use.capacity : std::min(use.capacity, use.capacity_for_two);
+}
+
 /// The units that an object withholds from one with `capacity`.
 std::uint64_t withheld_units(const MemoryUse& use, std::uint64_t capacity) {
+  const std::uint64_t own = safe_capacity(use);
   // A configured quota is reserved. If it could reserve everything, then an ambitious setting would
   // stop all other objects although the memory is unused.
-  const std::uint64_t reserved = std::min(use.configured, use.capacity / 8 * 7);
-  const std::uint64_t held = std::min(std::max(use.used, reserved), use.capacity);
+  const std::uint64_t reserved = std::min(use.configured, own / 8 * 7);
+  const std::uint64_t held = std::min(std::max(use.used, reserved), own);
   // The last unit is not counted. Every object may store one unit, even beside a full one, and
   // doing so must not push that one over its quota.
   const std::uint64_t units = held == 0 ? 0 : (held - 1) / share_unit;
-  return units * (capacity / share_unit) / std::max<std::uint64_t>(use.capacity / share_unit, 1);
+  return units * (capacity / share_unit) / std::max<std::uint64_t>(own / share_unit, 1);
 }
 
 std::string whole_mebibytes(std::uint64_t bytes) {
@@ -37,7 +44,7 @@ void MemoryShares::set(std::string_view object, InstanceId instance, const Memor
 }
 
 std::uint64_t MemoryShares::available_to(const Instance& own) const {
-  const std::uint64_t capacity = own.use.capacity;
+  const std::uint64_t capacity = safe_capacity(own.use);
   if (capacity == no_memory_quota) return capacity;
   std::map<std::string_view, std::uint64_t> withheld;
   for (const auto& [id, other] : instances_) {
@@ -59,11 +66,7 @@ std::uint64_t MemoryShares::room_for_two(InstanceId instance) const {
   const auto own = instances_.find(instance);
   if (own == instances_.end()) return 0;
   const MemoryUse& use = own->second.use;
-  if (use.capacity_for_two == 0 || use.capacity_for_two >= use.capacity) return 0;
-  const std::uint64_t units = available_to(own->second) / share_unit *
-                              (use.capacity_for_two / share_unit) /
-                              std::max<std::uint64_t>(use.capacity / share_unit, 1);
-  return std::max<std::uint64_t>(units, 1) * share_unit;
+  return safe_capacity(use) < use.capacity ? available_to(own->second) : 0;
 }
 
 std::string MemoryShares::warning(std::string_view node) const {
@@ -71,10 +74,12 @@ std::string MemoryShares::warning(std::string_view node) const {
     if (each.use.configured == 0) continue;
     const std::uint64_t available = available_to(each);
     if (each.use.configured <= available) continue;
+    const bool is_alone = available == safe_capacity(each.use);
+    const bool fits_once = is_alone && each.use.configured <= each.use.capacity;
     return "memory_quota is " + whole_mebibytes(each.use.configured) + ", but " +
            std::string{node} + " can safely hold only " + whole_mebibytes(available) + " of " +
-           each.object + (available < each.use.capacity ? " beside its other objects" : "") +
-           ", and may run out of memory";
+           each.object + (is_alone ? "" : " beside its other objects") +
+           ", and may run out of memory" + (fits_once ? " in a large command or transaction" : "");
   }
   return {};
 }

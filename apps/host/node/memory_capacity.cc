@@ -102,8 +102,11 @@ std::string configured_quota_warning(const Tables& tables, const LocalNode& node
     if (resp.memory_quota == 0 || base_name(object.name) != resp.object || route == nullptr ||
         !route->hosts.contains(node.self) || object.clients.contains(node.self))
       continue;
+    const MemoryCapacity capacity = memory_capacity(tables, *route, node);
     shares.set(resp.object, route->id,
-               {memory_capacity(tables, *route, node).once, resp.memory_quota});
+               {.capacity = capacity.once,
+                .configured = resp.memory_quota,
+                .capacity_for_two = capacity.twice});
   }
   const std::string warning = shares.warning(tables.deployment.principals[node.self.value].name);
   return warning.empty() ? warning : warning + "; lower [resp] memory_quota, or add memory";

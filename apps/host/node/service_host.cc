@@ -17,6 +17,7 @@
 #include "apps/host/os/memory_limits.h"
 #include "apps/service/object_status.h"
 #include "apps/service/resp_settings.h"
+#include "apps/service/second_copy.h"
 
 namespace parley {
 namespace {
@@ -123,11 +124,14 @@ std::optional<MemoryLoad> ServiceHost::memory_load() const {
   return load;
 }
 
-/// With a meter, writers wait near the limit, so that the work which holds the copy can end.
+/// Data that does not fit twice soon takes a node near its limit. Writers then wait, so that the
+/// work which holds the copy can end.
 std::function<bool()> ServiceHost::watch_copies(InstanceId object) {
   const ObjectStatus status = service_.status(object);
-  const CopyGuard guard{status.memory_quota, status.memory_used.value_or(0), read_process_memory(),
-                        meter_ ? CopyGuard::no_limit : read_process_limits()};
+  const std::uint64_t used = status.memory_used.value_or(0);
+  const SecondCopy copy = second_copy_of(used, used, service_.memory().room_for_two(object));
+  const CopyGuard guard{status.memory_quota, used, read_process_memory(),
+                        copy == SecondCopy::Fits ? read_process_limits() : CopyGuard::no_limit};
   return [guard] { return guard.is_exceeded(); };
 }
 

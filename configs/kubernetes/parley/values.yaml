@@ -83,8 +83,8 @@ persistence:
   # The default is the cluster's default class.
   storageClass: ""
 
-# Every member holds all data in memory. Its memory quota is a third of a limit of 1Gi, and 55 percent
-# from 4Gi on. See docs/operating/sizing.md.
+# Every member holds all data in memory. From 1Gi on, its memory quota is a third of this limit.
+# See docs/operating/sizing.md.
 resources:
   requests: { cpu: 500m, memory: 1Gi }
   limits: { memory: 1Gi }

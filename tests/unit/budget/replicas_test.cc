@@ -185,7 +185,7 @@ TEST(WorkingMemoryTest, TheManualAndTheStoreHaveTheLimitsThatANodePrints) {
   const EntryPointer value = EntryPointer::make_sized({}, {}, (1 << 20) - 256, 1, no_deadline);
   for (const std::uint64_t gib : {1U, 4U, 16U}) {
     State full{.cluster_version = version_with_raised_replies,
-               .quota = default_memory_quota({.physical = gib << 30}, {.bounds_copies = true})};
+               .quota = default_memory_quota({.physical = gib << 30}, {})};
     for (std::uint64_t order = 0; order < full.quota >> 20; ++order) full.tree.put(order, value);
     for (const auto& [name, bytes] :
          resp::limits_of_full_store({.bulk_bytes_max = 64 << 20}, {gib << 30, full.quota})) {

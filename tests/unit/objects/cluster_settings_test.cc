@@ -179,7 +179,9 @@ MemoryShares shares_of(const std::vector<std::pair<std::string, MemoryUse>>& obj
   MemoryShares shares;
   std::uint16_t id = 0;
   for (const auto& [name, use] : objects) {
-    shares.set(name, InstanceId{id++}, {use.capacity * mib, use.configured * mib, use.used * mib});
+    shares.set(
+        name, InstanceId{id++},
+        {use.capacity * mib, use.configured * mib, use.used * mib, use.capacity_for_two * mib});
   }
   return shares;
 }
@@ -201,6 +203,17 @@ TEST(MemorySharesTest, EachObjectMayUseWhatTheOthersDoNotHold) {
       {"a reservation", {{"a", {800, 301}}, {"b", {800, 0, 500}}}, {301, 500}},
       {"an eighth stays", {{"a", {800, 800}}, {"b", {800}}}, {800, 101}},
       {"until it is used", {{"a", {800, 800, 800}}, {"b", {800}}}, {800, 1}},
+      {"only what fits twice", {{"a", {800, 0, 201, 500}}, {"b", {800, 0, 0, 500}}}, {500, 300}},
+      {"it fits only once",
+       {{"a", {800, 800, 500, 500}}, {"b", {500}}},
+       {800, 1},
+       "memory_quota is 800 MiB, but r1 can safely hold only 500 MiB of a, and may run out of "
+       "memory in a large command or transaction"},
+      {"not even once",
+       {{"a", {800, 801, 0, 500}}},
+       {801},
+       "memory_quota is 801 MiB, but r1 can safely hold only 500 MiB of a, and may run out of "
+       "memory"},
       {"too large",
        {{"a", {800, 801}}},
        {801},
