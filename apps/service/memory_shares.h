@@ -19,12 +19,12 @@ struct InstanceRoute;
 struct Tables;
 
 struct MemoryUse {
-  /// The quota that the object would get if it were alone on the node. It stands for all of the
-  /// node's memory, and is lower for an object whose state is copied.
+  /// The most data that the object could hold if it were alone on the node. It stands for all of
+  /// the node's memory, and is lower for an object whose state is copied.
   std::uint64_t capacity = 0;
   std::uint64_t configured = 0;  ///< 0: the deployment sets no quota.
   std::uint64_t used = 0;
-  /// The part of `capacity` that the node can hold twice, as in a handover. 0: all of it.
+  /// The part of `capacity` that the node can hold twice, which is the default quota. 0: all of it.
   std::uint64_t capacity_for_two = 0;
 };
 
