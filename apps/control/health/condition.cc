@@ -177,8 +177,8 @@ constexpr ConditionRule rules_by_kind[] = {
     // A node has been near its memory limit for 2 s, so the writers at all nodes wait, and get
     // `-CLUSTERDOWN` if it lasts. Reads go on. Background work usually holds the memory.
     {ConditionKind::MemoryShort, "memory_short", ConditionEffect::Degraded,
-     "Wait until the node's snapshot, transfer or handover has ended. If this recurs, lower [resp] "
-     "memory_quota, or add memory."},
+     "Wait until the node's snapshot, transfer, export or handover has ended. If this recurs, add "
+     "memory, or delete keys and lower [resp] memory_quota."},
 };
 
 }  // namespace
