@@ -1,8 +1,9 @@
 # SPDX-License-Identifier: Apache-2.0
 """Overwrites a full store at full speed, during each kind of work that keeps old values.
 
-The nodes have a limited address space and their default quota. The campaign fails if a node exits,
-if the work does not end, or if the replicas differ.
+The nodes have a limited address space. With their default quota, they must apply a transaction that
+rewrites all data. They then get the largest quota for small commands. The campaign fails if a node
+exits, if the work does not end, or if the replicas differ.
 """
 
 import argparse
@@ -21,7 +22,13 @@ from servers import HOST, Parley, ask, read_reply, running, wait_until
 MIB = 1 << 20
 # With its header, the allocator rounds a value of this size up by a quarter.
 VALUE_SIZE = 4096
+# This size grows by a fifth, and one transaction has room for all keys of a full store.
+REWRITTEN_SIZE = 10000
 PATIENCE = 900
+
+
+def set_byte(key: int, offset: int) -> list[bytes]:
+    return [b"SETRANGE", b"key:%012d" % key, b"%d" % offset, b"x"]
 
 
 class FullStore(Parley):
@@ -59,14 +66,25 @@ class FullStore(Parley):
             stream = connection.makefile("rb")
             return [str(read_reply(stream)) for _ in commands]
 
-    def fill(self) -> None:
+    def fill(self, size: int) -> None:
         """Writes the keys that redis-benchmark draws, until the store refuses one."""
+        wait_until("the store has collections", lambda: ask(self.ports[0], "LLEN a") == "0")
         while True:
             keys = range(self.keys, self.keys + 2000)
-            replies = self.pipeline([[b"SET", b"key:%012d" % n, b"." * VALUE_SIZE] for n in keys])
-            self.keys += replies.count("OK")
+            replies = self.pipeline([set_byte(n, size - 1) for n in keys])
+            self.keys += replies.count(str(size))
             if any(reply.startswith("-OOM") for reply in replies):
-                return
+                break
+        used = self.metric(self.leader(), "parley_kv_memory_used_bytes")
+        print(f"the store is full at {used / MIB:.0f} MiB, {used / self.memory:.1%} of a node")
+
+    def restart_empty(self, quota_mib: int) -> None:
+        """New processes also have new peaks."""
+        for index in range(3):
+            self.kill(index)
+            shutil.rmtree(self.folder / "data" / f"r{index}")
+        self.keys = 0
+        self.with_resp(f'memory_quota = "{quota_mib}MiB"').start(0, 1, 2)
 
     def shrink(self, keys: int) -> None:
         self.stop_writer()
@@ -104,6 +122,22 @@ class FullStore(Parley):
         finally:
             command.kill()
         return command.wait(), log.read_text().strip()
+
+
+def rewrite(store: FullStore) -> None:
+    """A short transaction makes each replica hold all values twice."""
+    commands = [set_byte(key, 0) for key in range(store.keys)]
+    reply = store.pipeline([[b"MULTI"], *commands, [b"EXEC"]])[-1]
+    if reply != str([str(REWRITTEN_SIZE)] * store.keys):
+        raise RuntimeError(store.exits() or reply[:200])
+    wait_until(
+        "each node has applied the transaction",
+        lambda: store.exits() or all(ask(port, "GETBIT key:000000000000 1") == "1"
+                                     for port in store.ports),
+    )
+    if exits := store.exits():
+        raise RuntimeError(exits)
+    print(f"transaction: rewrote {store.keys} keys; peak {store.peak_percent()}%", flush=True)
 
 
 def snapshots(store: FullStore) -> str:
@@ -175,11 +209,11 @@ def handover(store: FullStore) -> str:
     return outcome + "moved only without load"
 
 
-def run(store: FullStore) -> None:
-    wait_until("the store has collections", lambda: ask(store.ports[0], "LLEN a") == "0")
-    store.fill()
-    used = store.metric(0, "parley_kv_memory_used_bytes")
-    print(f"the store is full at {used / MIB:.0f} MiB, {used / store.memory:.1%} of a node")
+def run(store: FullStore, quota_mib: int) -> None:
+    store.fill(REWRITTEN_SIZE)
+    rewrite(store)
+    store.restart_empty(quota_mib)
+    store.fill(VALUE_SIZE)
     steps: dict[str, Callable[[], str]] = {
         "snapshot": lambda: snapshots(store),
         "export": lambda: read_state(store, "export", str(store.folder / "kv.state")),
@@ -199,12 +233,13 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build", type=Path, default="build", help="has bin/parley and plugins/")
     parser.add_argument("--memory", type=int, default=4096, help="MiB for each node (4096)")
+    parser.add_argument("--quota", type=int, default=2253, help="MiB of the larger quota (2253)")
     options = parser.parse_args()
     if options.memory < 1024:
         parser.error("--memory must be at least 1024")
     try:
         with running(store := FullStore(options.build, options.memory * MIB)):
-            run(store)
+            run(store, options.quota)
     except (RuntimeError, OSError) as error:
         print(f"FAILED: {error}", file=sys.stderr)
         return 1
