@@ -10,7 +10,10 @@ import json
 import socket
 import subprocess
 import sys
+import time
 import tomllib
+import urllib.request
+from collections.abc import Iterator
 from pathlib import Path
 
 from partitions import PartitionableParley
@@ -139,6 +142,25 @@ def a_node_that_returns_obeys_the_pause(servers: Servers) -> None:
         expect(ask(one, "GET paused"), "1")
         expect([ask(leader, "CLIENT UNPAUSE"), writer.read()], ["OK", "OK"])
     expect(ask(other, "GET paused"), "2")
+
+
+@contextlib.contextmanager
+def a_pause_keeps_expired_keys(servers: Parley) -> Iterator[None]:
+    """A migration compares the data during a pause. DBSIZE would itself remove the key."""
+    leader = servers.leader()
+
+    def count_keys() -> str:
+        url = f"http://{HOST}:{servers.http_ports[leader]}/metrics"
+        with urllib.request.urlopen(url, timeout=120) as page:
+            return str(page.read().decode().split("\nparley_kv_keys")[1].split()[1])
+
+    port = servers.ports[leader]
+    expect([ask(port, "SET doomed 1 PX 300"), ask(port, "CLIENT PAUSE 600000 WRITE")], ["OK", "OK"])
+    keys = count_keys()
+    removed_at = time.monotonic() + 3  # Without a pause, the leader would have removed it by then.
+    yield
+    time.sleep(max(removed_at - time.monotonic(), 0))
+    expect([count_keys(), ask(port, "CLIENT UNPAUSE")], [keys, "OK"])
 
 
 def expiries_and_changes_are_announced(servers: Servers) -> None:
@@ -321,10 +343,13 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build", type=Path, default=Path("build"), help="has bin/ and plugins/")
     build = parser.parse_args().build
-    the_compatibility_changes_node_by_node(build)
-    a_node_that_knows_no_cluster_version_confirms_no_pause(build)
-    a_node_that_only_seemed_stopped_closes_its_connections(build)
-    with running(Parley(build)) as servers:
+    with running(servers := Parley(build)):
+        wait_until("the store has lists", lambda: ask(servers.ports[0], "LLEN nothing") == "0")
+        # The checks that have nodes of their own use the time that the first one waits.
+        with a_pause_keeps_expired_keys(servers):
+            the_compatibility_changes_node_by_node(build)
+            a_node_that_knows_no_cluster_version_confirms_no_pause(build)
+            a_node_that_only_seemed_stopped_closes_its_connections(build)
         for check in CHECKS:
             check(servers)
             print("passed:", check.__name__.replace("_", " "), flush=True)

@@ -59,6 +59,23 @@ TEST_F(SocketThreadsTest, AThreadReadsOnlyWhatIsAccountedForOrSpare) {
   }
 }
 
+TEST_F(SocketThreadsTest, TheSocketsOfAThreadShareItsSpareBytes) {
+  spare_ = 50;
+  const auto open_with_input = [this] {
+    open();
+    EXPECT_TRUE(write_whole(client_, view_of(std::string(2'000, 'x'))));
+    socket_->await_readable({.wanted = 1'000, .assured = 100});
+  };
+  open_with_input();
+  const std::unique_ptr<ClientSocket> first = std::move(socket_);
+  const int first_client = client_;
+  // The thread gets both orders together, and so reads both sockets before it reports.
+  open_with_input();
+  while (first->received_bytes() == 0 || socket_->received_bytes() == 0) loop_.run();
+  EXPECT_EQ(first->received_bytes() + socket_->received_bytes(), 250U);
+  ::close(first_client);
+}
+
 TEST_F(SocketThreadsTest, InputIsKnownWhileItIsBetweenTheThreads) {
   open();
   socket_->await_readable({8, 8});
