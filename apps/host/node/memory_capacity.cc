@@ -82,16 +82,18 @@ MemoryMeter::MemoryMeter(const Tables& tables, const InstanceRoute& route, const
 
 MemoryLoad MemoryMeter::load() const {
   const ProcessMemory used = read_process_memory();
-  const auto share_without = [&](std::uint64_t gaps) {
-    const std::uint64_t mapped = minus_or_zero(used.mapped, idle_mapped_ + gaps);
+  const auto share_without = [&](std::uint64_t gaps, std::uint64_t retained) {
+    const std::uint64_t mapped = minus_or_zero(used.mapped, idle_mapped_ + gaps + retained);
     return std::max(thousandths(minus_or_zero(used.resident, gaps), resident_max_),
                     mapped_max_ ? thousandths(mapped, *mapped_max_) : 0);
   };
-  const std::uint32_t resident = share_without(0);
+  const std::uint32_t resident = share_without(0, 0);
   // The allocator's statistics take a while to collect.
   if (resident <= MemoryPressure::hurry_above) return {resident, resident};
   const HeapUse heap = read_heap_use().value_or(HeapUse{});
-  return {resident, share_without(heap.fragmented + heap.releasable)};
+  // A large heap maps address space ahead of need and never unmaps it, so no wait would free that.
+  return {share_without(0, heap.retained),
+          share_without(heap.fragmented + heap.releasable, heap.retained)};
 }
 
 std::string configured_quota_warning(const Tables& tables, const LocalNode& node) {

@@ -45,7 +45,8 @@ std::optional<HeapUse> read_heap_use() {
   return HeapUse{
       .allocated = allocated,
       .fragmented = std::max(heap_statistic("stats.active"), allocated) - allocated,
-      .releasable = heap_statistic("stats.arenas.4096.pdirty") * heap_statistic("arenas.page")};
+      .releasable = heap_statistic("stats.arenas.4096.pdirty") * heap_statistic("arenas.page"),
+      .retained = heap_statistic("stats.retained")};
 }
 
 void release_free_memory() {

@@ -15,6 +15,7 @@ struct HeapUse {
   std::uint64_t allocated = 0;
   std::uint64_t fragmented = 0;  ///< Free space in pages that also hold allocations.
   std::uint64_t releasable = 0;  ///< Free pages that are still resident.
+  std::uint64_t retained = 0;    ///< Free address space that stays mapped, without any pages.
 };
 
 /// Nullopt without jemalloc.
