@@ -112,7 +112,7 @@ class PortsTest(HostsTest):
         self.describe([], "")
         hosts.begin()
         self.install_memcached(0, 1)
-        self.assertIn("r2", self.apply(["memcached"], MEMCACHED, status=1))
+        self.assertIn("r2", self.apply(["memcached"], MEMCACHED, status=78))
         self.assertTrue(is_refused(self.port("memcached")[0]))
         self.install_memcached(2)
         with hosts.writer(0):
@@ -172,7 +172,7 @@ class PortsTest(HostsTest):
         self.describe([], "")
         hosts.begin()
         self.install_certificates(0, 1)
-        self.assertIn("node.", self.apply(["secure"], SECURE, status=1))
+        self.assertIn("node.", self.apply(["secure"], SECURE, status=78))
         self.install_certificates(2)
         secure = self.port("secure")
         with hosts.writer(1):
