@@ -62,11 +62,13 @@ TEST(ClusterPastTest, NewNodesStopTheirStoreOnceTheyReachAFirstNodeThatRefusesTh
 }
 
 TEST(ClusterPastTest, ANodeWithAReplacedDiskIsAnOrdinaryMemberAfterItsRepair) {
-  // After 7 s, the node has been renewed, but the lost copy has not been deleted yet.
-  const std::pair<std::string, Duration> rows[] = {
-      {"apply/raft", 15s}, {"apply/raft", 7s}, {"apply/program", 15s}, {"apply/multi_paxos", 15s}};
-  for (const auto& [name, repair_time] : rows) {
-    SCOPED_TRACE(name + ", " + std::to_string(repair_time / 1s));
+  // In the third step, the node has been renewed, but the lost copy has not been deleted yet.
+  const std::pair<std::string, bool> rows[] = {{"apply/raft", false},
+                                               {"apply/raft", true},
+                                               {"apply/program", false},
+                                               {"apply/multi_paxos", false}};
+  for (const auto& [name, stops_in_third_step] : rows) {
+    SCOPED_TRACE(name + (stops_in_third_step ? ", stopped in the third step" : ""));
     const SimulatedDeployment lab = lab_of(name);
     Cluster cluster{*lab.simulator, 1};
     cluster.start(cluster.all);
@@ -75,7 +77,11 @@ TEST(ClusterPastTest, ANodeWithAReplacedDiskIsAnOrdinaryMemberAfterItsRepair) {
     cluster.kill({r1});
     cluster.disk(r1) = Disk{true};
     cluster.start({r1});
-    cluster.act([] {}, repair_time);
+    if (stops_in_third_step) {
+      const std::string line = "r1: revision 1 is at step 3 of 3";
+      ASSERT_TRUE(cluster.await([&] { return cluster.log.find(line) != std::string::npos; }));
+    }
+    cluster.act([] {}, stops_in_third_step ? 500ms : 15s);
     cluster.kill({r1});
     cluster.act([] {}, 8s);
     const std::string& file = lab.simulator->options().changes->first;
@@ -91,7 +97,7 @@ TEST(ClusterPastTest, ANodeWithAReplacedDiskIsAnOrdinaryMemberAfterItsRepair) {
 TEST(ClusterPastTest, ALeaderThatIsBeingRemovedRepeatsAFailedTransfer) {
   past::Files files;
   past::Layout layout{.founding = "all", .backend = "raft", .nodes = {r1, r2, r3}};
-  for (Duration delay{}; delay < 300ms; delay += 20ms) {
+  for (Duration delay{}; delay < 600ms; delay += 10ms) {
     Cluster cluster{files.simulator_of(layout), files.sources_of(layout), 1};
     cluster.start({r1, r2, r3});
     ASSERT_TRUE(cluster.serves());
