@@ -105,8 +105,12 @@ bool ClientFilter::Condition::holds(const ClientInfo& client, const PortFacts& f
   if (name == "idle") return client.idle / 1s >= integer_of(value);
   if (name == "db") return value == std::to_string(client.database);
   if (name == "addr") return value == client.address;
-  if (name == "laddr")
-    return value == (client.local_address.empty() ? facts.address : client.local_address);
+  if (name == "laddr") {
+    const std::string& local = client.local_address.empty() ? facts.address : client.local_address;
+    // The address of a port for all interfaces stands for each of them.
+    const std::string port = local.substr(local.rfind(':') + 1);
+    return value == local || value == "0.0.0.0:" + port || value == "[::]:" + port;
+  }
   if (name == "ip") return value == ip_of(client.address);
   if (name == "user") return value == client.user;
   if (name == "name") return !value.empty() && value == client.name;

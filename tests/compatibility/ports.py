@@ -132,9 +132,56 @@ class PortsTest(HostsTest):
         self.assertEqual([cache.delete("shared"), cache.delete("shared")], [True, False])
         hosts.start(leader)  # Its own file still lacks the port.
         wait_until("the port is back", lambda: not is_refused(self.port("memcached")[leader]))
+        self.apply(["memcached"], MEMCACHED + "value_max = '2B'\n")
+        self.assertIn(b"too large", self.store(first, b"abc"))
+        leader = self.leader()
+        for index in set(hosts.members) - {leader}:
+            hosts.kill(index)
+        reply = self.store(leader, b"ab")
+        for index in set(hosts.members) - {leader}:
+            hosts.start(index)
+        hosts.expect(leader, "SET again 1", "OK")
+        if b"outcome is unknown" not in reply:
+            self.assertIn(b"has not applied", reply)
+            self.assertNotEqual(ask(hosts.ports[leader], "GET shared"), "ab")
         self.apply([], "")
         for index in hosts.members:
             self.assertTrue(is_refused(self.port("memcached")[index]))
+
+    def store(self, index: int, value: bytes) -> bytes:
+        with socket.create_connection((HOST, self.port("memcached")[index]), 60) as connection:
+            connection.sendall(b"set shared 0 0 %d\r\n%s\r\n" % (len(value), value))
+            return connection.makefile("rb").readline()
+
+    def test_an_apply_names_the_ports_that_are_unsafe_or_not_open(self) -> None:
+        hosts = self.hosts
+        self.install_memcached(*hosts.members)
+        self.describe([], "")
+        hosts.begin()
+        other = self.port("other")[0]
+        tables = (f"r0.listen.memcached = '0.0.0.0:{self.port('memcached')[0]}'\n"
+                  f"r0.listen.other = '0.0.0.0:{other}'\nr0.announce.resp = 'outside.example:1'\n"
+                  f"{MEMCACHED}[[frontend]]\nname = 'other'\ntype = 'redis'\n")
+        printed = self.apply([], tables)
+        self.assertIn("do not apply to a plugin", printed)
+        self.assertIn("the port resp of r2 is unsafe", printed)
+        self.assertIn(f"server r0 {HOST}:{other} track kv.other.ready",
+                      hosts.parley(0, "config haproxy", "--port", "other"))
+        for address in (HOST, "0.0.0.0"):
+            client = self.enter(socket.create_connection((HOST, other), 30))
+            self.assertIn(f"laddr={HOST}:{other} ", str(send(client, "CLIENT INFO")))
+            self.assertEqual(ask(hosts.ports[0], f"CLIENT KILL LADDR {address}:{other}"), "1")
+        # Two paths of one socket are both free until the node binds the first.
+        (hosts.folder / "link").symlink_to(hosts.folder)
+        printed = self.apply([], (
+            f"r1.listen = {{ a = 'unix:{hosts.folder}/s', b = 'unix:{hosts.folder}/link/s' }}\n"
+            "[[frontend]]\nname = 'a'\ntype = 'redis'\n[[frontend]]\nname = 'b'\ntype = 'redis'\n"
+        ), status=1)
+        self.assertIn("does not listen on all of its addresses", printed)
+        self.assertNotIn("is applied", printed)
+        self.assertIn("degraded", hosts.parley(0, "status", status=1))
+        self.apply([], "")
+        self.assertIn("healthy", hosts.parley(0, "status"))
 
     def test_a_frontend_survives_rude_clients(self) -> None:
         hosts = self.hosts

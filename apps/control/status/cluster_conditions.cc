@@ -49,7 +49,8 @@ void warn_of_node(const std::string& node, const NodeReport& report, Conditions&
   if (!report.quota_warning.empty())
     out.push_back({ConditionKind::QuotaTooLarge, "", "The setting " + report.quota_warning + '.'});
   for (const ConditionView& each : report.conditions) {
-    for (const ConditionKind kind : {ConditionKind::WritesSetAside, ConditionKind::MemoryShort}) {
+    for (const ConditionKind kind : {ConditionKind::WritesSetAside, ConditionKind::MemoryShort,
+                                     ConditionKind::RevisionRefused}) {
       if (each.name == rule_of(kind).name) out.push_back({kind, "", each.detail});
     }
   }

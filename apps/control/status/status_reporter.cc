@@ -15,6 +15,7 @@
 #include "apps/control/status/summary.h"
 #include "apps/service/cache_inquiry.h"
 #include "apps/service/comparison/state_comparison.h"
+#include "apps/service/frontend/frontend_settings.h"
 #include "apps/service/key_count.h"
 #include "apps/text/quantity.h"
 #include "core/kernel/dapp_factory.h"
@@ -100,7 +101,10 @@ dashboard::ClusterStatus StatusReporter::cluster_status(const PrincipalSet& show
     status.nodes.push_back(status_of(node));
     status.nodes.back().name = name(node);
     const PrincipalEntry& entry = tables.deployment.principals[node.value];
-    status.nodes.back().addresses = {entry.address, entry.resp, entry.metrics};
+    status.nodes.back().addresses = {
+        entry.address,
+        listen_address(tables.deployment, node, first_redis_port(tables.deployment, node)),
+        entry.metrics};
     if (was_removed(environment_.kernel(), control_.health(), node))
       status.removed.push_back(name(node));
   });

@@ -46,7 +46,18 @@ std::string decode_port_address(Reading& reading, const std::string& key, const 
     path.text.erase(0, unix_address_prefix.size());
     const parley_field field{key.c_str(), core_schema::type_path, 0, "", 0, 0, ""};
     const std::optional<ConfigValue> decoded = decode_field(reading, field, path);
-    return decoded ? std::string{unix_address_prefix} + std::get<std::string>(*decoded) : "";
+    if (!decoded) return "";
+    // A socket address has 107 bytes, and a long folder is replaced by its descriptor in /proc.
+    constexpr std::size_t socket_name_max = 80;
+    const std::string& file = std::get<std::string>(*decoded);
+    const std::size_t name_size = file.size() - (file.rfind('/') + 1);
+    if (name_size > 0 && name_size <= socket_name_max)
+      return std::string{unix_address_prefix} + file;
+    reading.diagnostics.error(codes::bad_address, value.span,
+                              key + ": expected a socket whose file name has 1 to " +
+                                  std::to_string(socket_name_max) + " bytes, found " +
+                                  std::to_string(name_size));
+    return "";
   }
   const parley_field field{key.c_str(), core_schema::type_address, 0, "", 0, 0, ""};
   const std::optional<ConfigValue> decoded = decode_field(reading, field, value);

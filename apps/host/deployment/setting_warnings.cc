@@ -30,9 +30,15 @@ class SettingsReview {
     review_rules();
     review_checks();
     review_port();
-    for (const FrontendEntry& entry : frontends_of(deployment_).entries) review_frontend(entry);
+    review_frontends();
     for (const std::ptrdiff_t master : masters_)
       review_detector("object[" + std::to_string(master) + "].type");
+    return found_.sorted();
+  }
+
+  /// It uses no plugin.
+  std::vector<Diagnostic> run_on_frontends() {
+    review_frontends();
     return found_.sorted();
   }
 
@@ -150,6 +156,28 @@ class SettingsReview {
       warn_if_set(Kind::NoEffect, key, reason);
   }
 
+  void review_frontends() {
+    const FrontendSettings& frontends = frontends_of(deployment_);
+    for (const FrontendEntry& entry : frontends.entries) review_frontend(entry);
+    for (const auto& [port, announced] : frontends.announce) review_announcers(port, announced);
+  }
+
+  /// A node that is added later lacks the key, which goes unnoticed until that node leads.
+  void review_announcers(const std::string& port,
+                         const std::map<PrincipalId, std::string>& announced) {
+    const FrontendEntry* const entry = find_frontend(deployment_, port);
+    for (PrincipalId node{0}; node.value < deployment_.principals.size(); ++node.value) {
+      const std::string address = announced_address(deployment_, node, port);
+      if (address.empty() || announced.contains(node)) continue;
+      const std::string& name = deployment_.principals[node.value].name;
+      warn(Kind::Dangerous,
+           entry == nullptr ? std::max(line_of("resp.object"), 1U) : entry->line.line,
+           "the port " + port + " of " + name,
+           "only other nodes have `announce` for it, so clients are sent to " + address +
+               "; add announce = { " + port + " = \"HOST:PORT\" } to " + name);
+    }
+  }
+
   void review_frontend(const FrontendEntry& entry) {
     const FrontendSettings::Addresses& addresses = frontends_of(deployment_).listen;
     if (!addresses.contains(entry.name)) {
@@ -259,6 +287,11 @@ class SettingsReview {
 std::vector<Diagnostic> setting_warnings(const DeploymentReading& reading,
                                          const Catalogue& catalogue) {
   return SettingsReview{reading, catalogue}.run();
+}
+
+std::vector<Diagnostic> port_warnings(const DeploymentReading& reading) {
+  const Catalogue none;
+  return SettingsReview{reading, none}.run_on_frontends();
 }
 
 }  // namespace parley

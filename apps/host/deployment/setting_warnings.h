@@ -13,5 +13,7 @@ namespace parley {
 /// Precondition: the reading is ok, and the catalogue has the plugins that it names.
 std::vector<Diagnostic> setting_warnings(const DeploymentReading& reading,
                                          const Catalogue& catalogue);
+/// Those about [[frontend]] and `announce`, which need no plugin. Precondition: the reading is ok.
+std::vector<Diagnostic> port_warnings(const DeploymentReading& reading);
 
 }  // namespace parley

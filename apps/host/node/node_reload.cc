@@ -57,7 +57,11 @@ Result<NodeRuntime::ApplyReload> NodeRuntime::prepare_reload(const Tables& table
     // Last, so that a new password applies before the network can reach the ports. Another process
     // may have taken an address since the check, which the next reload then repeats.
     const Status moved = follow_addresses();
-    if (!moved) log_error(name(), "cannot move to its new addresses: " + moved.error().message);
+    reporter_->set_listen_failure(moved ? "" : moved.error().message);
+    if (!moved) {
+      log_error(name(), "cannot move to its new addresses: " + moved.error().message +
+                            "; apply another address, or free this one and restart the node");
+    }
     reload_status_.on_reload(static_cast<bool>(moved));
   }};
 }

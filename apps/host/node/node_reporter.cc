@@ -112,6 +112,13 @@ void NodeReporter::add_port_facts(dashboard::NodeReport& made) const {
     made.certificate_seconds_left["link"] = identity->expiry() - now;
   made.refused_certificates.assign(refused_certificates_.begin(), refused_certificates_.end());
   if (follower_ != nullptr) follower_->add_to(made);
+  if (!listen_failure_.empty()) {
+    const std::string& self = parts_.tables.deployment.principals[parts_.self.value].name;
+    made.conditions.push_back(dashboard::view_of_condition(
+        {ConditionKind::RevisionRefused, "",
+         self + " does not listen on all of its addresses: " + listen_failure_ + '.'},
+        self));
+  }
   if (client_port_ == nullptr) return;
   made.refused_for_memory = SteadyClock::now() < report_refusal_until_ ||
                             client_port_->load().memory_refusals > memory_refusals_;

@@ -42,6 +42,8 @@ class NodeReporter {
   void set_refused_certificates(std::set<std::string> uses) {
     refused_certificates_ = std::move(uses);
   }
+  /// Why the node does not listen on one of its addresses. Empty: it listens on all.
+  void set_listen_failure(std::string cause) { listen_failure_ = std::move(cause); }
   /// As NodeEnvironment::add_port_facts.
   void add_port_facts(dashboard::NodeReport& made) const;
 
@@ -67,6 +69,7 @@ class NodeReporter {
   Time next_round_{};  ///< The earliest time at which it may begin.
   LoopTimer round_timer_;
   std::set<std::string> refused_certificates_;
+  std::string listen_failure_;
 };
 
 }  // namespace parley

@@ -12,6 +12,7 @@
 #include <array>
 #include <utility>
 
+#include "apps/host/os/socket.h"
 #include "apps/service/reply_size.h"
 
 namespace parley::resp {
@@ -240,7 +241,10 @@ ClientInfo Connection::info() const {
   const SteadyClock::time_point now = SteadyClock::now();
   ClientInfo info = session_.info();
   info.descriptor = fd();
-  info.local_address = visit_.port().address;
+  // As in Redis, it is the address that the client has reached, also on a port for all interfaces.
+  const SocketAddress reached = is_open() ? local_address(fd()) : SocketAddress{};
+  const bool is_tcp = reached.family() == AF_INET || reached.family() == AF_INET6;
+  info.local_address = is_tcp ? reached.text() : visit_.port().address;
   info.age = now - opened_at_;
   info.idle = now - read_at_;
   info.requests_bytes = requests_bytes();

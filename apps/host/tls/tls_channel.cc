@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <array>
+#include <cstring>
 #include <limits>
 
 #include "apps/host/tls/openssl.h"
@@ -104,6 +105,11 @@ Owned<SSL_CTX> make_tls_context(int version_min) {
 }
 
 Error unfit_for_port(const char* key, const std::string& file, const char* expected) {
+  if (const unsigned long first = ERR_peek_error(); ERR_SYSTEM_ERROR(first)) {
+    ERR_clear_error();
+    return {ErrorCode::Configuration, std::string{key} + ": cannot read " + file + ": " +
+                                          std::strerror(ERR_GET_REASON(first))};
+  }
   return {ErrorCode::Configuration, std::string{key} + ": expected " + expected + " in " + file +
                                         ", found: " + openssl::take_error()};
 }

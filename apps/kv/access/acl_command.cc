@@ -30,9 +30,7 @@ CommandReply generate_password(SessionHost& host, const Words& words) {
   return bulk_reply(std::move(digits));
 }
 
-/// The store's command for ACL SETUSER, which has hashes in place of passwords.
-Words user_change_of(const PortFacts& facts, Words words, std::uint32_t cluster_version) {
-  words.front() = "PARLEY.ACL";
+Words with_hashed_passwords(const PortFacts& facts, Words words, std::uint32_t cluster_version) {
   for (std::string& rule : std::span{words}.subspan(3)) {
     if (!rule.starts_with('>') && !rule.starts_with('<')) {
       rule = without_inert_rules(rule, cluster_version >= valkey::cluster_version);
@@ -42,6 +40,13 @@ Words user_change_of(const PortFacts& facts, Words words, std::uint32_t cluster_
     rule = std::string(1, rule[0] == '>' ? '#' : '!').append(text_in(hash));
   }
   return words;
+}
+
+/// The store's command for ACL SETUSER or DELUSER.
+Words acl_change_of(const PortFacts& facts, Words words, std::uint32_t cluster_version) {
+  words.front() = "PARLEY.ACL";
+  if (equal_words(words[1], "DELUSER")) return words;
+  return with_hashed_passwords(facts, std::move(words), cluster_version);
 }
 
 /// No rule looks beyond the subcommand of a command that is unknown or takes a password.
@@ -95,10 +100,8 @@ Words acl_query(const PortFacts& facts, const Words& words, std::uint32_t cluste
     query.insert(query.begin(), "PARLEY.USERS");
     return query;
   }
-  query.front() = "PARLEY.ACL";
-  if (name == "deluser") return query;
-  if (name != "setuser") return {};
-  query = user_change_of(facts, words, cluster_version);
+  if (name != "setuser" && name != "deluser") return {};
+  query = acl_change_of(facts, words, cluster_version);
   return refusal_of_carried(facts.object, facts.commands, query) ? Words{} : query;
 }
 
@@ -115,8 +118,8 @@ CommandReply answer_acl(const PortFacts& facts, SessionHost& host, const Login& 
   if (name == "save") return ok_reply();
   if (name == "load")
     return failure("ERR there is no ACL file: the users are in the replicated store");
-  if (name == "setuser" && facts.has_shared_state()) {
-    const Words change = user_change_of(facts, words, host.cluster_version());
+  if ((name == "setuser" || name == "deluser") && facts.has_shared_state()) {
+    const Words change = acl_change_of(facts, words, host.cluster_version());
     if (auto refusal = refusal_of_carried(facts.object, facts.commands, change))
       return *std::move(refusal);
   }

@@ -115,7 +115,7 @@ bool may_hold_secret(std::span<const std::string> words) {
 std::optional<CommandReply> refusal_before_call(const Object& empty, const DataCommands& commands,
                                                 const CommandInfo* info, WordViews words) {
   std::optional<CommandReply> refusal = commands.refusal(info, words);
-  if (refusal || info == nullptr || !info->administers) return refusal;
+  if (refusal || info == nullptr) return refusal;
   if (equal_words(words[0], "PARLEY.ACL"))
     return refusal_of_user_change(empty, Words(words.begin(), words.end()));
   if (equal_words(words[0], "PARLEY.CONFIGURE")) return refusal_of_setting_names(empty, words);

@@ -7,6 +7,8 @@
 #include <iostream>
 #include <set>
 
+#include "apps/control/health/condition.h"
+#include "apps/host/deployment/setting_warnings.h"
 #include "apps/host/deployment/text_file.h"
 #include "apps/host/deployment/toml_editor.h"
 #include "apps/host/keys/set_key_epoch.h"
@@ -19,6 +21,7 @@
 #include "apps/host/startup/pinned_builds.h"
 #include "apps/parley/server/change_client.h"
 #include "apps/parley/server/found_cluster.h"
+#include "apps/parley/server/status_query.h"
 #include "apps/parley/verbs/verb.h"
 #include "apps/text/json_writer.h"
 #include "apps/text/units.h"
@@ -122,6 +125,22 @@ ApplyEnding ending_of_apply(const ApplyOptions& options, const revision::ChangeV
                       "corrected or the previous file.",
                       name, last.steps_done + 1, last.failure),
           options.cancels ? exit_code::ok : exit_code::check_failed};
+}
+
+/// Each node tries its new addresses before a change begins, but another node or process may take
+/// one before the node binds it. Empty if no node reports that.
+std::string listen_failures(const std::string& file) {
+  const auto status = query_local_status(configured_directories(file));
+  if (!status) return {};
+  std::string lines;
+  for (const dashboard::NodeStatus& node : status->nodes) {
+    if (!node.answers() || !node.report) continue;
+    for (const dashboard::ConditionView& each : node.report->conditions) {
+      if (each.name == rule_of(ConditionKind::RevisionRefused).name)
+        lines += printable(each.detail) + '\n';
+    }
+  }
+  return lines;
 }
 
 /// Checks the file, and packs it with its sources.
@@ -278,6 +297,7 @@ std::variant<ChangeClient, int> prepare_change(ApplyOptions& options) {
   const DeploymentReading reading = read_applied_file(options);
   say_what_is_wrong(reading.diagnostics, reading.sources, options.json && !reading.ok());
   if (!reading.ok()) return exit_code_of(reading);
+  say_what_is_wrong(port_warnings(reading), reading.sources, false);
   if (!options.node.empty()) {
     const auto known = chosen_nodes(*reading.deployment, {options.node});
     if (!known) return fail(exit_code::usage, known.error().message, options.json);
@@ -323,7 +343,17 @@ int plan_or_apply(ApplyOptions& options) {
   if (!options.json && !options.cancels && !has_shown) print_change_plan(*plan);
   const auto last = options.applies && !options.no_wait ? client.follow(*plan, *timeout) : plan;
   if (!last) return fail(last.error(), options.json);
-  const ApplyEnding ending = ending_of_apply(options, *plan, *last);
+  ApplyEnding ending = ending_of_apply(options, *plan, *last);
+  const bool has_applied = std::string_view{ending.state} == "applied" && !options.cancels;
+  if (const std::string failures = has_applied ? listen_failures(options.deployment) : "";
+      !failures.empty()) {
+    ending.sentence = fmt::format(
+        "Revision {} is in effect, but a port is not open.\n{}Apply another address, or free that "
+        "one and restart the node.",
+        plan->number, failures);
+    ending.code = exit_code::check_failed;
+    if (options.json) fmt::print(stderr, "{}\n", ending.sentence);
+  }
   if (options.json) {
     print_change_json(*plan, *last, ending.state);
   } else if (!ending.sentence.empty()) {

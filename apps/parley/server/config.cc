@@ -38,6 +38,7 @@ struct ConfigOptions {
   std::string second;
   std::vector<std::string> nodes;
   std::string bind = "127.0.0.1:6378";
+  std::string port;
   bool exploration = false;
   bool file_only = false;
   bool json = false;
@@ -238,7 +239,7 @@ int print_haproxy(const ConfigOptions& options) {
   const DeploymentReading reading = read_without_secrets(options.file, options.directories, true);
   say_what_is_wrong(reading.diagnostics, reading.sources, false);
   if (!reading.ok()) return exit_code_of(reading);
-  const Result<std::string> text = haproxy_file(*reading.deployment, options.bind);
+  const Result<std::string> text = haproxy_file(*reading.deployment, options.bind, options.port);
   if (!text) return fail(text.error());
   fmt::print("{}", *text);
   return exit_code::ok;
@@ -311,6 +312,8 @@ void add_config(CLI::App& app, Action& action) {
   verb->add_option("deployment", options->file, "Deployment file")->required();
   verb->add_option("--bind", options->bind,
                    "Address at which HAProxy accepts clients (default: " + options->bind + ")");
+  verb->add_option("--port", options->port,
+                   "Name of a [[frontend]] of type redis to pass clients to (default: resp)");
   add_config_revisions(*config, action);
 }
 

@@ -4,7 +4,9 @@
 #include <fmt/format.h>
 
 #include "apps/host/deployment/address.h"
+#include "apps/service/frontend/frontend_settings.h"
 #include "apps/service/resp_settings.h"
+#include "core/text/text.h"
 
 namespace parley {
 namespace {
@@ -84,14 +86,23 @@ std::string haproxy_obstacle(const PrincipalEntry& node, const std::string& port
 }  // namespace
 
 // Names and addresses need no quoting, because a deployment permits no special character in them.
-Result<std::string> haproxy_file(const Deployment& deployment, const std::string& bind) {
-  const std::string& name = deployment.name;
+Result<std::string> haproxy_file(const Deployment& deployment, const std::string& bind,
+                                 const std::string& chosen_port) {
+  const FrontendEntry* const chosen = find_frontend(deployment, chosen_port);
+  if (!chosen_port.empty() && chosen_port != resp_port_name &&
+      (chosen == nullptr || chosen->type != PortType::Redis)) {
+    return Error{ErrorCode::Configuration,
+                 "--port: expected resp or the name of a frontend of type redis, found '" +
+                     printable(chosen_port) + '\''};
+  }
+  // One HAProxy can then load the files of several ports.
+  const std::string name = deployment.name + (chosen == nullptr ? "" : '.' + chosen->name);
   const std::string& object = resp_of(deployment).object;
   std::string choices;
   std::string servers;
   std::string ready_checks;
   std::string leader_checks;
-  const std::string port = proxied_port(deployment);
+  const std::string port = chosen_port.empty() ? proxied_port(deployment) : chosen_port;
   for (PrincipalId id{0}; id.value < deployment.principals.size(); ++id.value) {
     const PrincipalEntry& node = deployment.principals[id.value];
     const std::string redis = listen_address(deployment, id, port);
@@ -111,7 +122,9 @@ Result<std::string> haproxy_file(const Deployment& deployment, const std::string
     leader_checks += check + " inter 1s fall 1 rise 1\n";
   }
   if (servers.empty())
-    return Error{ErrorCode::Configuration, "expected a node with a `resp` address, found none"};
+    return Error{ErrorCode::Configuration, "expected a node with a `" +
+                                               (chosen == nullptr ? resp_port_name : port) +
+                                               "` address, found none"};
   // The failure of another object must not turn away the clients of the store.
   const std::string ready_query = object.empty() ? "" : "?object=" + object;
   std::string text =

@@ -13,7 +13,9 @@
 
 namespace parley {
 
-/// Fails if HAProxy could not reach or check a node. Precondition: `bind` is a valid address.
-Result<std::string> haproxy_file(const Deployment& deployment, const std::string& bind);
+/// Fails if HAProxy could not reach or check a node. Without a `chosen_port`, it takes the first
+/// Redis port. Precondition: `bind` is a valid address.
+Result<std::string> haproxy_file(const Deployment& deployment, const std::string& bind,
+                                 const std::string& chosen_port);
 
 }  // namespace parley

@@ -98,7 +98,7 @@ TEST_F(SenderTest, TheNodeLogsOnlyAnOutcomeThatIsUnknown) {
   const std::pair<std::string, const char*> cases[] = {
       {"SET a 1\nFLUSHALL\n", "FLUSHALL"},
       {"MULTI\nSWAPDB 0 1\nEXEC\n", "SWAPDB 0 1"},
-      {"ACL SETUSER app misplaced-password\n", "ACL SETUSER app ..."},
+      {"ACL SETUSER app >password\n", "ACL SETUSER app ..."},
       {"SET a 1\n", nullptr}};
   std::size_t client = 3;
   for (const auto& [commands, action] : cases) {

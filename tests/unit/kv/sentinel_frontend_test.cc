@@ -6,11 +6,12 @@
 namespace parley::resp::sentinel_frontend_test {
 namespace {
 
-/// One client of a Sentinel port on r1, of three nodes.
+/// One client of a Sentinel port on r1, of three nodes. A second client stays silent.
 class SentinelPort final : private FrontendHost {
  public:
   explicit SentinelPort(const std::string& password = "") : password_(password) {
     frontend_->on_open(1);
+    frontend_->on_open(2);
   }
 
   std::string ask(const std::string& line) {

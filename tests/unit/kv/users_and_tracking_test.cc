@@ -102,6 +102,7 @@ TEST_F(UsersTest, ARefusedCommandLeavesNoSecretBehind) {
                                     "ACL SETUSER u '(+get >s3cret'",
                                     "ACL SETUSER 'u >s3cret'",
                                     "ACL SETUSER default s3cret",
+                                    "ACL DELUSER default >s3cret",
                                     "ACL SETUSR u >s3cret",
                                     "ACL SETUSR >s3cret",
                                     "ACL 'SETUSER u >s3cret'",

@@ -162,7 +162,7 @@ TEST(PluginLadderTest, RefusesTwoNotes) {
 
 TEST(PluginLadderTest, RefusesAnUnknownKind) {
   EXPECT_EQ(static_reason(fixture("unknown_kind")),
-            "expected a kind from 1 (authenticator) to 8 (component), found kind 42; correct the "
+            "expected a kind from 1 (authenticator) to 9 (frontend), found kind 42; correct the "
             "kind in its PluginDescription");
 }
 

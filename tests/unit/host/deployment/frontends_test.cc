@@ -66,6 +66,7 @@ TEST(FrontendsTest, EachMistakeGetsOneErrorThatNamesIt) {
       {"listen = { a = 'db1' }", further, "listen.a: expected host:port"},
       {"listen = { a = 1 }", further, "listen.a: expected a string"},
       {"listen = { link = 'unix:link.sock' }", "", "listen.link: expected host:port"},
+      {"listen = { a = 'unix:" + std::string(81, 'a') + "' }", further, "1 to 80 bytes, found 81"},
       {"listen = { resp = 'db1:1' }", "", "has a key of its own"},
       {"listen = { a = '0.0.0.0:7000' }", further, "already used by r1.address"},
       {resp + ", listen = { a = 'db1:6379' }", further, "already used by r1.resp"},
