@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "apps/control/status/cluster_conditions.h"
 #include "apps/control/status/configuration.h"
 #include "apps/control/status/summary.h"
 #include "apps/host/dashboard/status_json.h"
