@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // A leader that has been replaced without knowing it must answer no read from its own state. Random
-// clients seldom show this, because one undecided write already holds back that leader's reads.
+// faults seldom show this, because that leader soon steps down, and one undecided write already
+// holds back its reads.
 #include <gtest/gtest.h>
 
 #include "tests/sim/node/whole_cluster.h"
@@ -32,7 +33,7 @@ class LatestKeyReader {
         {kv, port_call, encode_call({.timeout = 3s, .method = *store.parse_method("get " + key)})},
         [this, key, absent](const ServiceAnswer& answer) {
           const std::optional<ByteView> value = resp::value_if(CallResultKind::Ok, answer.view());
-          answered += value ? 1u : 0u;
+          answered += value ? 1U : 0U;
           if (value && std::ranges::equal(*value, absent)) missed.push_back(key);
         });
   }
@@ -42,31 +43,41 @@ class LatestKeyReader {
 };
 
 TEST(DeposedLeaderTest, ItAnswersNoReadWithAnOldValue) {
-  for (const std::string name : {"apply/raft", "apply/program", "apply/multi_paxos"}) {
+  // A leader steps down by its own timers, unless its clock is slow. The lease of `multi_paxos`
+  // relies on the clock, but the other backends must not.
+  constexpr std::int32_t ten_times_slower = -900'000;
+  const std::tuple<std::string, Duration, std::int32_t> rows[] = {
+      {"apply/raft", 0s, ten_times_slower},
+      {"apply/program", 0s, ten_times_slower},
+      {"apply/raft", 3s, 0},
+      {"apply/multi_paxos", 0s, 0},
+      {"apply/multi_paxos", 3s, 0}};
+  for (const auto& [name, pause, drift_ppm] : rows) {
+    SCOPED_TRACE(name + ", paused for " + std::to_string(pause / 1ms) + " ms");
     const SimulatedDeployment lab = lab_of(name);
-    for (const Duration pause : {0ms, 3'000ms}) {
-      SCOPED_TRACE(name + ", paused for " + std::to_string(pause / 1ms) + " ms");
-      Cluster cluster{*lab.simulator, 1};
-      cluster.start(cluster.all);
-      ASSERT_TRUE(cluster.serves());
-      cluster.act([] {}, 1s);
-      const PrincipalId leader = cluster.leader();
-      LatestKeyReader reader{cluster, leader};
-      reader.read_for(200ms);
-      ASSERT_GT(reader.answered, 0u);
-      // Without a writer, the leader has no undecided write when it is cut off.
-      cluster.only_through = leader == r1 ? r2 : r1;
-      cluster.cut_off(*cluster.only_through);
-      cluster.act([] {}, 30ms);
-      cluster.cut_off(*cluster.only_through, false);
-      cluster.cut_off(leader);
-      const std::size_t written = cluster.acknowledged.size();
-      World& world = cluster.nodes.world();
-      cluster.act([&] { world.pause(leader, world.now() + pause); }, pause);
-      reader.read_for(3s);
-      EXPECT_GT(cluster.acknowledged.size(), written) << cluster.log;
-      EXPECT_EQ(reader.missed, std::vector<std::string>{}) << cluster.log;
-    }
+    Cluster cluster{*lab.simulator, 1};
+    cluster.start(cluster.all);
+    ASSERT_TRUE(cluster.serves());
+    cluster.act([] {}, 1s);
+    const PrincipalId leader = cluster.leader();
+    LatestKeyReader reader{cluster, leader};
+    reader.read_for(200ms);
+    ASSERT_GT(reader.answered, 0U);
+    // The writer is cut off first, so that the leader is left without an undecided write.
+    const PrincipalId writer = leader == r1 ? r2 : r1;
+    cluster.only_through = writer;
+    cluster.cut_off(writer);
+    cluster.act([] {}, 30ms);
+    cluster.cut_off(writer, false);
+    cluster.cut_off(leader);
+    const std::size_t written = cluster.acknowledged.size();
+    World& world = cluster.nodes.world();
+    world.drift(leader, drift_ppm);
+    world.pause(leader, world.now() + pause);
+    cluster.act([] {}, pause + 1ms);
+    reader.read_for(3s);
+    EXPECT_GT(cluster.acknowledged.size(), written) << cluster.log;
+    EXPECT_EQ(reader.missed.size(), 0U) << cluster.log;
   }
 }
 
