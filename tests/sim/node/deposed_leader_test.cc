@@ -29,13 +29,14 @@ class LatestKeyReader {
     const Object& store = MarkerWrites::inner_of(*service.replica(instance));
     const std::string key = cluster_.acknowledged.back().key;
     const Bytes absent = store.clone()->apply(*store.parse_method("get absent"));
-    service.submit(
-        {kv, port_call, encode_call({.timeout = 3s, .method = *store.parse_method("get " + key)})},
-        [this, key, absent](const ServiceAnswer& answer) {
-          const std::optional<ByteView> value = resp::value_if(CallResultKind::Ok, answer.view());
-          answered += value ? 1U : 0U;
-          if (value && std::ranges::equal(*value, absent)) missed.push_back(key);
-        });
+    service.submit({kv, port_call,
+                    resp::encode_call_of_parts(true, 3s, {}, *store.parse_method("get " + key))},
+                   [this, key, absent](const ServiceAnswer& answer) {
+                     const std::optional<ByteView> value =
+                         resp::value_if(CallResultKind::Ok, answer.view());
+                     answered += value ? 1U : 0U;
+                     if (value && std::ranges::equal(*value, absent)) missed.push_back(key);
+                   });
   }
 
   Cluster& cluster_;
