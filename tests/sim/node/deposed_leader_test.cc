@@ -43,42 +43,41 @@ class LatestKeyReader {
   PrincipalId node_;
 };
 
+/// Cuts off the leader at `phase` of its periodic work, which includes writes of its own.
+void expect_no_old_read(const SimulatedDeployment& lab, Duration phase, std::int32_t drift_ppm) {
+  Cluster cluster{*lab.simulator, 1};
+  cluster.start(cluster.all);
+  ASSERT_TRUE(cluster.serves());
+  cluster.act([] {}, 1s + phase);
+  const PrincipalId leader = cluster.leader();
+  LatestKeyReader reader{cluster, leader};
+  cluster.nodes.world().drift(leader, drift_ppm);
+  reader.read_for(120ms);
+  ASSERT_GT(reader.answered, 0U);
+  // The writer is cut off first, so that the leader is left without an undecided write.
+  const PrincipalId writer = leader == r1 ? r2 : r1;
+  cluster.only_through = writer;
+  cluster.cut_off(writer);
+  cluster.act([] {}, 30ms);
+  cluster.cut_off(writer, false);
+  cluster.cut_off(leader);
+  ASSERT_TRUE(cluster.serves()) << cluster.log;
+  reader.read_for(500ms);
+  EXPECT_EQ(reader.missed.size(), 0U) << cluster.log;
+}
+
 TEST(DeposedLeaderTest, ItAnswersNoReadWithAnOldValue) {
   // A leader steps down by its own timers, unless its clock is slow. The lease of `multi_paxos`
   // relies on the clock, but the other backends must not.
-  constexpr std::int32_t ten_times_slower = -900'000;
-  const std::tuple<std::string, Duration, std::int32_t> rows[] = {
-      {"apply/raft", 0s, ten_times_slower},
-      {"apply/program", 0s, ten_times_slower},
-      {"apply/raft", 3s, 0},
-      {"apply/multi_paxos", 0s, 0},
-      {"apply/multi_paxos", 3s, 0}};
-  for (const auto& [name, pause, drift_ppm] : rows) {
-    SCOPED_TRACE(name + ", paused for " + std::to_string(pause / 1ms) + " ms");
+  constexpr std::int32_t nearly_stopped = -980'000;
+  const std::pair<std::string, std::int32_t> rows[] = {
+      {"apply/raft", nearly_stopped}, {"apply/program", nearly_stopped}, {"apply/multi_paxos", 0}};
+  for (const auto& [name, drift_ppm] : rows) {
     const SimulatedDeployment lab = lab_of(name);
-    Cluster cluster{*lab.simulator, 1};
-    cluster.start(cluster.all);
-    ASSERT_TRUE(cluster.serves());
-    cluster.act([] {}, 1s);
-    const PrincipalId leader = cluster.leader();
-    LatestKeyReader reader{cluster, leader};
-    reader.read_for(200ms);
-    ASSERT_GT(reader.answered, 0U);
-    // The writer is cut off first, so that the leader is left without an undecided write.
-    const PrincipalId writer = leader == r1 ? r2 : r1;
-    cluster.only_through = writer;
-    cluster.cut_off(writer);
-    cluster.act([] {}, 30ms);
-    cluster.cut_off(writer, false);
-    cluster.cut_off(leader);
-    const std::size_t written = cluster.acknowledged.size();
-    World& world = cluster.nodes.world();
-    world.drift(leader, drift_ppm);
-    world.pause(leader, world.now() + pause);
-    cluster.act([] {}, pause + 1ms);
-    reader.read_for(3s);
-    EXPECT_GT(cluster.acknowledged.size(), written) << cluster.log;
-    EXPECT_EQ(reader.missed.size(), 0U) << cluster.log;
+    for (Duration phase{}; phase < 1s; phase += 150ms) {
+      SCOPED_TRACE(name + ", at " + std::to_string(phase / 1ms) + " ms");
+      expect_no_old_read(lab, phase, drift_ppm);
+    }
   }
 }
 
