@@ -2,8 +2,6 @@
 #include "apps/assembly/make_tables.h"
 
 #include <algorithm>
-#include "apps/assembly/plugin_uses.h"
-#include "core/api/topology.h"
 
 #include "apps/assembly/collect_stage.h"
 #include "apps/assembly/compression.h"
@@ -19,6 +17,7 @@
 #include "apps/service/object_status.h"
 #include "apps/service/partitions/session_partitions.h"
 #include "core/api/configuration.h"
+#include "core/api/topology.h"
 #include "core/base/digest.h"
 #include "core/kernel/clock_drift.h"
 #include "core/kernel/dapp_factory.h"

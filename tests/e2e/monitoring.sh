@@ -121,6 +121,9 @@ gather kv 127.0.0.1:9411 gather_leader
 tls=$scratch/var/kv/keys/r1/tls
 sed -i -e "/^\[resp\]/a tls_certificate_file = \"$tls/certificate.pem\"" \
   -e "/^\[resp\]/a tls_key_file = \"$tls/key.pem\"" "$scratch/configs/kv.toml"
+sed -i 's/^r1 = { /&listen = { sentinel = "127.0.0.1:26401" }, /' "$scratch/configs/kv.toml"
+printf '[[frontend]]\ntype = "sentinel"\ntls_certificate_file = "%s"\ntls_key_file = "%s"\n' \
+  "$tls/certificate.pem" "$tls/key.pem" >>"$scratch/configs/kv.toml"
 gather kv 127.0.0.1:9411 true
 gather kv 127.0.0.1:9411 true --follow
 gather reliable_broadcast 127.0.0.1:9471 true

@@ -159,23 +159,24 @@ class SettingsReview {
   void review_frontends() {
     const FrontendSettings& frontends = frontends_of(deployment_);
     for (const FrontendEntry& entry : frontends.entries) review_frontend(entry);
-    for (const auto& [port, announced] : frontends.announce) review_announcers(port, announced);
+    for (const auto& [port, announced] : frontends.announce) {
+      for (PrincipalId node{0}; node.value < deployment_.principals.size(); ++node.value) {
+        if (!announced.contains(node)) review_announcement(port, node);
+      }
+    }
   }
 
   /// A node that is added later lacks the key, which goes unnoticed until that node leads.
-  void review_announcers(const std::string& port,
-                         const std::map<PrincipalId, std::string>& announced) {
+  void review_announcement(const std::string& port, PrincipalId node) {
+    const std::string address = announced_address(deployment_, node, port);
+    if (address.empty()) return;
     const FrontendEntry* const entry = find_frontend(deployment_, port);
-    for (PrincipalId node{0}; node.value < deployment_.principals.size(); ++node.value) {
-      const std::string address = announced_address(deployment_, node, port);
-      if (address.empty() || announced.contains(node)) continue;
-      const std::string& name = deployment_.principals[node.value].name;
-      warn(Kind::Dangerous,
-           entry == nullptr ? std::max(line_of("resp.object"), 1U) : entry->line.line,
-           "the port " + port + " of " + name,
-           "only other nodes have `announce` for it, so clients are sent to " + address +
-               "; add announce = { " + port + " = \"HOST:PORT\" } to " + name);
-    }
+    const std::string& name = deployment_.principals[node.value].name;
+    warn(Kind::Dangerous,
+         entry == nullptr ? std::max(line_of("resp.object"), 1U) : entry->line.line,
+         "the port " + port + " of " + name,
+         "only other nodes have `announce` for it, so clients are sent to " + address +
+             "; add announce = { " + port + " = \"HOST:PORT\" } to " + name);
   }
 
   void review_frontend(const FrontendEntry& entry) {

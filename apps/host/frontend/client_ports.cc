@@ -62,6 +62,7 @@ class ClientPorts final : public ClientPort {
     if (redis_ != nullptr) redis_->add_metrics(out);
     if (!ports_.empty()) resources_->buffers().add_metrics(out);
     std::vector<const PortEntrance*> entrances;
+    entrances.reserve(ports_.size());
     for (const auto& [name, port] : ports_) entrances.push_back(port.entrance.get());
     add_port_metrics(entrances, out);
     add_frontend_metrics(frontends(), out);

@@ -44,7 +44,7 @@ expect_kinds() {
 
 copy_headers
 digests >"$work/before"
-every_kind='authenticator disseminator topology backend store program object component'
+every_kind='authenticator disseminator topology backend store program object component frontend'
 mapfile -t every_header < <(cd "$work/tree" && find . -name '*.h')
 
 expect_kinds 'comments' '' 's|^(///?) |\1 Changed: |; s|^#pragma once|/* a\n b */ & // c|' \
