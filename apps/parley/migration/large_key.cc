@@ -113,7 +113,7 @@ void LargeKey::read_positions(ComparedSides sides, std::int64_t length, Reading&
   }
 }
 
-bool LargeKey::judge() {
+bool LargeKey::check_reading() {
   const Reading reading = std::exchange(reading_, std::nullopt).value();
   // A trim removes entries without naming them, so a part counts only if it differs twice in a row.
   const std::set<std::string> before = std::exchange(differed_, reading.differing);

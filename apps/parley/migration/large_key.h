@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // One large key, of which only some parts remain to be compared. The source is read while it takes
-// writes that the cluster does not have yet. A reading is therefore judged only once the stream has
-// passed it, and says nothing about the parts that those writes name.
+// writes that the cluster does not have yet. A reading is therefore checked only once the stream
+// has passed it, and says nothing about the parts that those writes name.
 #pragma once
 
 #include "apps/parley/migration/key_parts.h"
@@ -33,7 +33,7 @@ class LargeKey {
   /// Whether the stream has passed the reading if it is at `offset`.
   bool is_reading_passed(std::uint64_t offset) const { return reading_.value().offset <= offset; }
   /// Ends the reading. False: it has found a difference that no write explains, or has failed.
-  bool judge();
+  bool check_reading();
 
  private:
   /// Elements of a list at the source, as it was at that offset of the stream.

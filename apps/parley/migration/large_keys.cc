@@ -126,9 +126,9 @@ std::optional<DatabaseKey> LargeKeys::next_due() const {
 
 bool LargeKeys::advance(ComparedSides sides, const DatabaseKey& key) {
   if (Entry& entry = entries_.at(key); entry.key && entry.key->has_reading()) {
-    if (!entry.key->judge()) return entries_.erase(key), false;
+    if (!entry.key->check_reading()) return entries_.erase(key), false;
     // What has differed in the first reading is decided by the second.
-    if (std::exchange(entry.was_judged, true) || !entry.key->has_parts()) entry.is_new = false;
+    if (std::exchange(entry.was_checked, true) || !entry.key->has_parts()) entry.is_new = false;
     entry.check_source(audit_);
     return true;
   }
@@ -152,7 +152,7 @@ bool LargeKeys::advance(ComparedSides sides, const DatabaseKey& key) {
   return true;
 }
 
-/// It judges copies, because the source may turn out to have had a write.
+/// It checks copies, because the source may turn out to have had a write.
 bool LargeKeys::is_equal(ComparedSides sides, const DatabaseKey& key) {
   const auto found = entries_.find(key);
   if (found == entries_.end()) return false;
@@ -163,9 +163,9 @@ bool LargeKeys::is_equal(ComparedSides sides, const DatabaseKey& key) {
   audit.on_offset(UINT64_MAX);
   entry.check_source(audit);
   entry.check_cluster(read_version(sides, key));
-  if (!entry.key || (entry.key->has_reading() && !entry.key->judge())) return false;
+  if (!entry.key || (entry.key->has_reading() && !entry.key->check_reading())) return false;
   entry.key->read(sides);
-  return entry.key->judge() && !entry.key->has_parts();
+  return entry.key->check_reading() && !entry.key->has_parts();
 }
 
 std::vector<DatabaseKey> LargeKeys::waiting() const {

@@ -52,7 +52,7 @@ class LargeKeys {
     std::uint64_t sample = 0;  ///< Of the audit, before the whole key was read.
     std::string version{};     ///< In the cluster, if only the follow has changed the key.
     bool is_new = true;
-    bool was_judged = false;
+    bool was_checked = false;
     bool has_changed = true;  ///< Since its last reading began.
     FollowClock::time_point reads_at{};
     FollowClock::time_point reads_whole_at{};
