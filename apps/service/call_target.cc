@@ -59,6 +59,8 @@ CallTarget CallTarget::of_object(const Object& replicated) {
   target.has_sessions_ = sessions != nullptr;
   if (sessions != nullptr) target.watch_ = sessions->watch();
   const WatchedCall call{target.watch_, PluginEvent::Translate};
+  if (const auto* const managed = dynamic_cast<const ManagedObject*>(object.get()))
+    target.ticks_by_command_ = decode_command_view(managed->tick_method(1)).has_value();
   const std::string_view probe[] = {"COMMAND"};
   if (object->parse_client_call(probe, {})) return target;
   const std::unique_ptr<Object> baseline =

@@ -39,6 +39,8 @@ class CallTarget {
   bool has_sessions() const { return has_sessions_; }
   /// Null unless methods are Redis commands, which carry a timestamp.
   const DataCommands* commands() const { return commands_.get(); }
+  /// Whether methods are encoded Commands, to which the node gives a timestamp.
+  bool takes_stamps() const { return commands_ != nullptr || ticks_by_command_; }
 
   /// `words`: the method's name and its arguments, or one text such as `set("k", "v")`.
   Method parse(std::span<const std::string> words, std::string_view caller) const;
@@ -63,6 +65,7 @@ class CallTarget {
   std::shared_ptr<const Object> object_{};          ///< Empty, and without the sessions around it.
   std::shared_ptr<const DataCommands> commands_{};  ///< Refers to object_.
   bool has_sessions_ = false;
+  bool ticks_by_command_ = false;
   PluginWatch watch_{};
 };
 

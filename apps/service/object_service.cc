@@ -411,6 +411,9 @@ void ObjectService::send(const SharedPending& pending, Duration left) {
       stamp = stamp_for(*this, request.instance, pending->call) |
               (pending->is_deferrable ? stamp_deferrable_bit : 0);
       may_repeat = reads || (pending->is_deferrable && !request.returns_deferral);
+    } else if (target(request.instance).takes_stamps() &&
+               decode_command_view(resp::parts_of_call(request.value).method)) {
+      stamp = stamp_ms(request.instance);
     }
     resp::stamp_call(request.value, left, stamp);
   }

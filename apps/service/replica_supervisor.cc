@@ -48,8 +48,7 @@ ReplicaSupervisor::ReplicaSupervisor(const Parts& parts, const InstanceRoute& ro
   if (has_quota() || resp.object == base_name(route.name)) {
     clock_.emplace(parts.self, parts.driver.draw_number() | 1, resp.clock_skew_max,
                    parts.options.clock_mutation);
-    stamps_methods_ = managed_ != nullptr ? decode_command(managed_->tick_method(1)).has_value()
-                                          : parts.targets.of(route.id).commands() != nullptr;
+    stamps_methods_ = parts.targets.of(route.id).takes_stamps();
   }
 }
 

@@ -21,6 +21,8 @@ struct FrontendStatus {
   std::string leader{};  ///< Empty: this node knows none.
   std::uint64_t term = 0;
   bool is_ready = false;
+  bool has_tls = false;
+  std::string cluster{};  ///< The name of the deployment.
 };
 
 /// No function calls the frontend before it returns. A closed connection is ignored.
@@ -38,6 +40,10 @@ class FrontendHost {
   virtual void call(ByteView method, bool reads, Done done) = 0;
   /// Runs a read on this node's durable replica, which may be old. nullopt: there is none now.
   virtual std::optional<Bytes> read_replica(ByteView method) = 0;
+  /// Without a replica: whether the object has had events since the last call. It may miss some.
+  virtual bool take_event_signal() { return false; }
+  /// Charges what the frontend keeps for that connection to the node's budget for clients.
+  virtual void set_buffered(ConnectionId /*connection*/, std::size_t /*bytes*/) {}
   virtual FrontendStatus status() const = 0;
   virtual Duration now() const = 0;
   /// Asks for on_turn, in place of the previous request.

@@ -110,7 +110,7 @@ void FrontendConnection::resume() {
   if (stage_ == Stage::Closed) return;
   awaits_drain_ = awaits_drain_ || parts_.runner.awaits_drain(id_);
   if (stage_ != Stage::Draining && !flush()) return finish();
-  replies_.set(beyond_idle_buffer(unsent()));
+  replies_.set(beyond_idle_buffer(unsent() + parts_.runner.buffered_bytes(id_)));
   awaits_drain_ = awaits_drain_ || socket_->is_full();
   if (unsent() > 0 && (awaits_drain_ || stage_ == Stage::Flushing)) {
     socket_->await_writable();

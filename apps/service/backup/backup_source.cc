@@ -29,7 +29,7 @@ BackupSource backup_source_of(ObjectService& objects, const ObjectEntry& entry, 
   const AgreedClock* const clock = supervisor->clock();
   if (clock != nullptr && clock->source() >= TimeSource::Holdover)
     source.clock_offset = clock->time_at({});
-  source.has_timestamps = objects.target(id).commands() != nullptr;
+  source.has_timestamps = objects.target(id).takes_stamps();
   source.has_actions = keeps_actions(objects.target(id).commands());
   const SessionObject* const state = supervisor->engine().committed_state();
   if (state == nullptr || state->marks() == nullptr) {

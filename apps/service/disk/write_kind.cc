@@ -6,6 +6,7 @@
 #include "apps/service/command_envelopes.h"
 #include "apps/service/encoded_call.h"
 #include "core/objects/session_object.h"
+#include "plugins/kit/object/store_object.h"
 
 namespace parley {
 namespace {
@@ -38,6 +39,8 @@ WriteKind kind_of_method(const resp::CallTarget& target, ByteView method) {
     const bool adds = !command || command_adds_data(target, command->words, 0);
     return adds ? WriteKind::Growth : WriteKind::Cleanup;
   }
+  if (const auto* const store = dynamic_cast<const StoreObject*>(target.empty_object()))
+    return store->adds_data(method) ? WriteKind::Growth : WriteKind::Cleanup;
   const std::unique_ptr<Object> trial = target.empty_object()->clone();
   Bytes before;
   Bytes after;

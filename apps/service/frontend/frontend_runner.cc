@@ -95,6 +95,7 @@ void FrontendRunner::on_settled() {
 void FrontendRunner::stop() {
   if (std::exchange(is_stopping_, true)) return;
   survives([&] { frontend_->on_stopping(); });
+  events_.leave_feed();
   turn_soon();
 }
 
@@ -116,6 +117,15 @@ bool FrontendRunner::awaits_drain(ConnectionId connection) const {
 std::size_t FrontendRunner::input_bytes(ConnectionId connection) const {
   const Client* const client = find_open(connection);
   return client == nullptr ? 0 : client->input.size();
+}
+
+std::size_t FrontendRunner::buffered_bytes(ConnectionId connection) const {
+  const Client* const client = find_open(connection);
+  return client == nullptr ? 0 : client->buffered;
+}
+
+void FrontendRunner::set_buffered(ConnectionId connection, std::size_t bytes) {
+  if (Client* const client = touch(connection)) client->buffered = bytes;
 }
 
 std::uint64_t FrontendRunner::calls_total(CallResultKind kind) const {
@@ -202,9 +212,17 @@ std::optional<Bytes> FrontendRunner::read_replica(ByteView method) {
   return read_on_replica(service_, object->id, method);
 }
 
+bool FrontendRunner::take_event_signal() {
+  const InstanceRoute* const object = route();
+  return object != nullptr && !is_stopping_ && events_.take(object->id);
+}
+
 FrontendStatus FrontendRunner::status() const {
   const Deployment& deployment = service_.tables().deployment;
-  FrontendStatus found{.self = deployment.principals[service_.self().value].name};
+  const FrontendEntry* const entry = find_frontend(deployment, setup_.port);
+  FrontendStatus found{.self = deployment.principals[service_.self().value].name,
+                       .has_tls = entry != nullptr && !entry->tls.certificate.empty(),
+                       .cluster = deployment.name};
   for (PrincipalId node{0}; node.value < deployment.principals.size(); ++node.value) {
     if (std::string address = announced_address(deployment, node, setup_.port); !address.empty())
       found.addresses[deployment.principals[node.value].name] = std::move(address);

@@ -10,6 +10,7 @@
 #include <set>
 #include <string>
 
+#include "apps/service/frontend/event_signal.h"
 #include "apps/service/object_service.h"
 #include "core/api/frontend.h"
 
@@ -68,6 +69,8 @@ class FrontendRunner final : private FrontendHost {
   /// Whether the link must call on_drained once it has no unsent bytes.
   bool awaits_drain(ConnectionId connection) const;
   std::size_t input_bytes(ConnectionId connection) const;
+  /// What the frontend keeps for that connection in buffers of its own.
+  std::size_t buffered_bytes(ConnectionId connection) const;
   bool has_calls() const { return !calls_.empty(); }
   /// Of the methods in flight.
   std::size_t call_bytes() const { return call_bytes_; }
@@ -78,7 +81,8 @@ class FrontendRunner final : private FrontendHost {
   struct Client {
     FrontendLink* link = nullptr;  ///< Null once it is closed, until the frontend has been told.
     std::string input{};
-    std::size_t taken = 0;   ///< The start of `input` that the frontend has used.
+    std::size_t taken = 0;  ///< The start of `input` that the frontend has used.
+    std::size_t buffered = 0;
     bool is_starved = true;  ///< The frontend takes nothing until more arrives.
     bool is_paused = false;
     bool has_ended = false;
@@ -95,6 +99,8 @@ class FrontendRunner final : private FrontendHost {
   void pause_reading(ConnectionId connection, bool is_paused) override;
   void call(ByteView method, bool reads, Done done) override;
   std::optional<Bytes> read_replica(ByteView method) override;
+  bool take_event_signal() override;
+  void set_buffered(ConnectionId connection, std::size_t bytes) override;
   FrontendStatus status() const override;
   Duration now() const override { return service_.driver().now(); }
   void wake_after(Duration delay) override { wake_timer_->start_after(delay); }
@@ -128,6 +134,7 @@ class FrontendRunner final : private FrontendHost {
   std::uint64_t last_call_ = 0;
   bool turns_soon_ = false;
   bool is_stopping_ = false;
+  EventSignal events_{service_};
   std::unique_ptr<ServiceDriver::Timer> wake_timer_;
   std::unique_ptr<Frontend> frontend_;
 };

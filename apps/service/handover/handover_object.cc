@@ -4,6 +4,7 @@
 #include "core/objects/diversion.h"
 #include "core/objects/logged_reads.h"
 #include "plugins/kit/object/divisible_object.h"
+#include "plugins/kit/object/store_object.h"
 
 namespace parley {
 namespace {
@@ -20,6 +21,14 @@ bool is_reading_step(HandoverStep step) {
 
 void escape_diversion(Bytes& result) {
   if (diversion_of(result) != Diversion::None) result = diverted_result(Diversion::Escaped, result);
+}
+
+/// Returns whether the object was told that writes may be lost.
+bool announce_loss(const HandoverMethod& opening, Object& object) {
+  auto* const store = dynamic_cast<StoreObject*>(&object);
+  if (opening.offset != open_after_loss || store == nullptr) return false;
+  store->on_writes_lost();
+  return true;
 }
 
 std::uint64_t charged_memory(const SessionObject& state) {
@@ -159,6 +168,8 @@ bool HandoverObject::apply_at_source(const HandoverMethod& method, Bytes& data) 
   if (method.step == HandoverStep::Begin || method.step == HandoverStep::BeginSealed)
     return begin(method);
   if (method.step == HandoverStep::Cancel) return cancel(method);
+  if (method.step == HandoverStep::Open)
+    return status_.stage == HandoverStage::Serving && announce_loss(method, *inner_);
   const bool is_sealed = status_.stage == HandoverStage::Sealed;
   if (method.successor != status_.successor ||
       (!is_sealed && status_.stage != HandoverStage::Copying))
@@ -268,6 +279,7 @@ bool HandoverObject::apply_at_successor(const HandoverMethod& method) {
   }
   if (method.step == HandoverStep::Open) {
     open();
+    announce_loss(method, *inner_);
     return true;
   }
   const bool is_next =

@@ -32,8 +32,11 @@ enum class HandoverStep : std::uint8_t {
   Install,  ///< `data` is a BasePiece, at `offset` in a part of `size` bytes.
   Replay,   ///< `data` is the tail from `offset` on.
   Open,     ///< With a `size` of 1 the store is volatile, and a successor that lost its copy opens
-            ///< empty.
+            ///< empty. `offset` may be open_after_loss.
 };
+
+/// Marks the Open of `parley recover`. An object that began empty, and so is open, takes it too.
+inline constexpr std::uint64_t open_after_loss = 1;
 
 enum class HandoverStage : std::uint8_t { Serving, Copying, Sealed, Moved, Receiving, Rejected };
 

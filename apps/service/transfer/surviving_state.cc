@@ -7,6 +7,7 @@
 #include "apps/service/object_status.h"
 #include "core/api/replica_status.h"
 #include "core/objects/engine.h"
+#include "plugins/kit/object/store_object.h"
 
 namespace parley {
 namespace {
@@ -74,10 +75,12 @@ StateInstaller::StateInstaller(ServiceDriver& driver, InstanceId instance, ReadP
 }
 
 void StateInstaller::call(const HandoverMethod& method) {
-  const auto take = [this](const std::optional<SharedBytes>& answer) {
+  const bool opens = method.step == HandoverStep::Open;
+  const auto take = [this, opens](const std::optional<SharedBytes>& answer) {
     const auto value = answer ? resp::value_if(CallResultKind::Ok, answer->view()) : std::nullopt;
     const auto result = value ? decode_handover_result(*value) : std::nullopt;
     if (!result || !result->is_accepted) return retry_->start_after(install_retry_pause);
+    has_announced_loss_ = has_announced_loss_ || opens;
     on_status(result->status);
   };
   driver_.request(
@@ -87,11 +90,16 @@ void StateInstaller::call(const HandoverMethod& method) {
 }
 
 void StateInstaller::on_status(const HandoverStatus& status) {
+  const HandoverMethod opening{HandoverStep::Open, instance_, open_after_loss};
+  const HandoverObject* const copy = committed_copy(driver_, instance_);
+  if (status.stage == HandoverStage::Serving && !has_announced_loss_ && copy != nullptr &&
+      dynamic_cast<const StoreObject*>(&copy->inner()) != nullptr)
+    return call(opening);
   is_open_ = status.was_opened();
   installed_bytes_ = status.state_bytes;
   if (status.stage == HandoverStage::Rejected) problem_ = "the object has rejected the state";
   if (status.stage != HandoverStage::Receiving) return;
-  if (status.has_base) return call({HandoverStep::Open, instance_});
+  if (status.has_base) return call(opening);
   if (part_number_ != status.part) {
     Result<Bytes> read = read_part_(status.part);
     problem_ = read ? "" : read.error().message;

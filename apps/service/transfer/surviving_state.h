@@ -72,6 +72,7 @@ class StateInstaller {
   std::uint64_t part_fingerprint_ = 0;
   std::uint64_t installed_bytes_ = 0;
   bool is_open_ = false;
+  bool has_announced_loss_ = false;
   std::string problem_;
 };
 
