@@ -142,6 +142,26 @@ target_sources(object_kv_objects PRIVATE
 target_link_libraries(object_kv_objects PUBLIC PkgConfig::xxhash
   PkgConfig::lzf PkgConfig::lua PkgConfig::botan)
 
+# The methods of mvcc, which its frontend shares. Each of the two links its own copy.
+add_library(parley_mvcc_wire STATIC object/mvcc/wire/method.cc object/mvcc/wire/operation.cc)
+set_target_properties(parley_mvcc_wire PROPERTIES
+  CXX_VISIBILITY_PRESET hidden VISIBILITY_INLINES_HIDDEN ON POSITION_INDEPENDENT_CODE ON)
+target_link_libraries(parley_mvcc_wire PUBLIC parley::api)
+target_include_directories(parley_mvcc_wire SYSTEM PUBLIC ${PARLEY_PROTOZERO_INCLUDE})
+target_compile_options(parley_mvcc_wire PRIVATE $<$<CXX_COMPILER_ID:GNU>:-fno-gnu-unique>)
+parley_add_plugin(object mvcc
+  object/mvcc/plugin.cc object/mvcc/mvcc.cc object/mvcc/history.cc object/mvcc/leases.cc
+  object/mvcc/requests.cc object/mvcc/snapshot.cc object/mvcc/state.cc object/mvcc/transaction.cc
+  object/mvcc/version.cc object/mvcc/words.cc LIBRARIES parley_mvcc_wire)
+
+parley_add_plugin(frontend etcd
+  frontend/etcd/plugin.cc frontend/etcd/etcd.cc frontend/etcd/connection.cc
+  frontend/etcd/http1.cc frontend/etcd/http2.cc frontend/etcd/json.cc frontend/etcd/routes.cc
+  frontend/etcd/rpc.cc frontend/etcd/schema.cc frontend/etcd/service.cc
+  frontend/etcd/store_client.cc frontend/etcd/watch.cc frontend/etcd/watch_index.cc
+  frontend/etcd/watches.cc
+  LIBRARIES parley_mvcc_wire PkgConfig::nghttp2 nlohmann_json::nlohmann_json)
+
 parley_add_plugin(store memory
   store/memory/plugin.cc store/memory/memory.cc)
 # What the stores on disk share. Each of them links its own copy.

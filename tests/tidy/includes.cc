@@ -178,6 +178,8 @@ bool may_include(const Source& source, const Room& room, std::string_view target
       (source.in("plugins/object/kv") || source.in("apps/kv") || source.in("apps/service"))) {
     return true;
   }
+  // The frontend encodes the methods of its object.
+  if (within(target, "plugins/object/mvcc/wire") && source.in("plugins/frontend/etcd")) return true;
   if (within(target, "plugins") && !within(target, "plugins/kit")) {
     // Tests link a plugin's object library; a plugin is otherwise alone.
     return room.folder == std::string_view("tests") ||
@@ -207,6 +209,8 @@ const std::vector<Library>& libraries() {
         "plugins/object/kv/script", "plugins/object/kv/server/user.cc", "tests"}},
       {"curl/", "libcurl", {"apps/host/s3"}},
       {"pugixml.hpp", "pugixml", {"apps/host/s3"}},
+      {"nghttp2/", "nghttp2", {"plugins/frontend/etcd", "tests"}},
+      {"protozero/", "protozero", {"plugins/object/mvcc/wire"}},
       {"liblzf/", "LibLZF", {"plugins/object/kv/rdb"}},
       {"lua.hpp", "Lua", {"plugins/object/kv/script"}},
       {"openssl/", "OpenSSL", {"apps/host/tls", "apps/libraries/client", "tests"}},
@@ -221,7 +225,7 @@ const std::vector<Library>& libraries() {
       {"nlohmann/",
        "nlohmann-json",
        {"apps/parley", "apps/kv", "apps/host/dashboard/status_json.cc", "apps/host/s3/s3_role.cc",
-        "tests"}},
+        "plugins/frontend/etcd/json.cc", "tests"}},
       {"md4c", "MD4C", {"apps/parley/monitor"}},
       {"gtest/", "GoogleTest", {"tests"}},
       {"gmock/", "GoogleTest", {"tests"}},
