@@ -163,6 +163,7 @@ enum class Asking : std::uint8_t {
   Submit,  ///< Callers pull, invoke and push one method each, over and over until they succeed.
   Call,    ///< Processes make whole calls, one after the other; what they are told is judged.
   Redis,   ///< Clients send Redis commands to the sessions of the nodes (apps/lab/redis).
+  Etcd,    ///< Clients use etcd's API through its frontend (apps/lab/etcd).
 };
 
 struct WorkloadPlan {
@@ -176,6 +177,9 @@ struct WorkloadPlan {
   /// Of Asking::Call: a variant of the type's calls (apps/lab/history/dialect.h), or empty.
   /// Of Asking::Redis: a variant that apps/lab/redis/scenarios.h names, or empty.
   std::string variant{};
+
+  /// Such clients speak a client protocol, and choose their own object and requests.
+  bool uses_port() const { return asking == Asking::Redis || asking == Asking::Etcd; }
 };
 
 struct Plan {

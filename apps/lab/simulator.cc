@@ -12,6 +12,7 @@
 #include "apps/lab/apply/step_faults.h"
 #include "apps/lab/byzantine/targets.h"
 #include "apps/lab/conformance/default_config.h"
+#include "apps/lab/etcd/endpoints.h"
 #include "apps/lab/history/dialect.h"
 #include "apps/lab/redis/redis_workload.h"
 #include "apps/lab/replay/earlier_release.h"
@@ -256,6 +257,12 @@ Status Simulator::check(const WorkloadPlan& workload) const {
   if (!workload.object.empty() && tables_->instance(workload.object) == nullptr) {
     return wrong("object", "the name of an object of the deployment", workload.object);
   }
+  if (workload.asking == Asking::Etcd) {
+    if (!workload.methods.empty())
+      return wrong("methods", "none for 'etcd'", workload.methods.front());
+    if (etcd_lab::served_object(tables_->deployment, workload.object) != nullptr) return {};
+    return wrong("object", "the object of a [[frontend]] of the type etcd", workload.object);
+  }
   if (workload.asking == Asking::Redis) {
     if (!workload.methods.empty())
       return wrong("methods", "none for 'redis'", workload.methods.front());
@@ -297,6 +304,8 @@ Status Simulator::check(const Plan& plan) const {
     return script_ == nullptr && Callers::serve(workload, *tables_, store) &&
            std::ranges::count(objects_of(workload, tables_->deployment), store) > 0;
   };
+  if (std::ranges::count(plan.workloads, Asking::Etcd, &WorkloadPlan::asking) > 1)
+    return Error{ErrorCode::Configuration, "[[workload]] name: expected 'etcd' at most once"};
   const auto redis_workloads =
       std::ranges::count(plan.workloads, Asking::Redis, &WorkloadPlan::asking);
   if (redis_workloads > 1 ||

@@ -35,7 +35,7 @@ AdoClients::AdoClients(World& world, const Tables& tables, const std::vector<Ado
     subjects_.back().outcomes.resize(target.codec->signatures().size());
   }
   for (const WorkloadPlan& workload : plan.workloads) {
-    if (workload.asking == Asking::Redis) continue;
+    if (workload.uses_port()) continue;
     for (const std::size_t subject : targets_of(workload, targets)) {
       subjects_[subject].is_used = true;
       // Callers serve the 'submit' workload of an object.

@@ -4,6 +4,7 @@
 #include "apps/assembly/plugin_uses.h"
 #include "apps/assembly/reload_rules.h"
 #include "apps/control/revision/electorate.h"
+#include "apps/lab/etcd/endpoints.h"
 #include "apps/lab/redis/redis_workload.h"
 #include "apps/lab/world/workload.h"
 #include "core/kernel/open_membership.h"
@@ -177,9 +178,11 @@ Status ChangeScript::check(const Plan& plan, const Tables& first) const {
     const auto is_byzantine = &ObjectEntry::is_byzantine;
     if (!workload.variant.empty() && std::ranges::any_of(all_instances_.objects, is_byzantine))
       return refuse("backends that support the scripts of the workload '" + workload.variant + "'");
-    if (workload.asking != Asking::Redis) continue;
+    if (!workload.uses_port()) continue;
     const ObjectEntry& store =
-        first.deployment.objects[*resp::RedisWorkload::object_of(workload, first)];
+        workload.asking == Asking::Etcd
+            ? *etcd_lab::served_object(first.deployment, workload.object)
+            : first.deployment.objects[*resp::RedisWorkload::object_of(workload, first)];
     if (!keeps(store.instance))
       return refuse("every file to keep '" + store.name + "', which the workload uses");
   }
@@ -191,7 +194,7 @@ Plan ChangeScript::adapted(Plan run, const Tables& first) const {
     return assumes_fixed_deployment(each) || (is_storage_fault(each.fault) && !is_redundant_);
   });
   for (const WorkloadPlan& workload : std::exchange(run.workloads, {})) {
-    if (workload.asking == Asking::Redis) {
+    if (workload.uses_port()) {
       run.workloads.push_back(workload);
       continue;
     }

@@ -20,10 +20,11 @@ std::vector<SimulatedProtocol> simulated_protocols(const Tables& tables, std::st
 
 /// Moves some bytes in each direction with each task of the node.
 class SimulatedFrontend::Link final : public FrontendLink,
+                                      public Client,
                                       public std::enable_shared_from_this<Link> {
  public:
-  Link(SimulatedFrontend& owner, std::string request, Done done)
-      : owner_(owner), request_(std::move(request)), done_(std::move(done)) {}
+  Link(SimulatedFrontend& owner, std::string request, Listener listener)
+      : owner_(owner), request_(std::move(request)), listener_(std::move(listener)) {}
 
   void open() { id_ = owner_.runner_.open(*this); }
   void send(ByteView bytes) override { unread_ += text_of(bytes); }
@@ -36,15 +37,19 @@ class SimulatedFrontend::Link final : public FrontendLink,
     if (!unread_.empty() || (!request_.empty() && owner_.runner_.wants_input(id_))) move_soon();
   }
 
+  void write(std::string_view bytes) override {
+    request_ += bytes;
+    if (id_ != 0) move_soon();
+  }
   /// The node learns of it from a task of its own, which a pause delays.
-  void leave() {
-    finish(std::nullopt);
+  void leave() override {
+    finish();
     move_soon();
   }
-  void finish(const std::optional<kit::ExampleClient::Reply>& reply) {
-    if (done_) std::exchange(done_, nullptr)(reply);
+  void finish() {
+    if (!std::exchange(has_left_, true)) listener_.on_closed();
   }
-  bool is_over() const { return !is_open_ && !done_; }
+  bool is_over() const { return !is_open_ && has_left_; }
 
  private:
   void move_soon() {
@@ -65,13 +70,12 @@ class SimulatedFrontend::Link final : public FrontendLink,
   void move() {
     moves_soon_ = false;
     FrontendRunner& runner = owner_.runner_;
-    if (done_ && !unread_.empty()) {
-      received_ += is_open_ ? take_piece(unread_) : std::exchange(unread_, {});
-      if (const auto reply = owner_.client_.parse_reply(received_)) finish(reply);
+    if (!has_left_ && !unread_.empty()) {
+      listener_.on_bytes(is_open_ ? take_piece(unread_) : std::exchange(unread_, {}));
       if (unread_.empty()) runner.on_drained(id_);
     }
-    if (!is_open_) return finish(std::nullopt);
-    if (!done_) {
+    if (!is_open_) return finish();
+    if (has_left_) {
       is_open_ = false;
       return runner.on_lost(id_);
     }
@@ -83,8 +87,8 @@ class SimulatedFrontend::Link final : public FrontendLink,
   ConnectionId id_ = 0;
   std::string request_;  ///< What the client has not sent yet.
   std::string unread_;
-  std::string received_;
-  Done done_;  ///< Empty once the client has left.
+  Listener listener_;
+  bool has_left_ = false;
   bool is_open_ = true;
   bool moves_soon_ = false;
 };
@@ -92,7 +96,7 @@ class SimulatedFrontend::Link final : public FrontendLink,
 SimulatedFrontend::SimulatedFrontend(ObjectService& service, const SimulatedProtocol& protocol,
                                      std::uint64_t seed, OnFault on_fault)
     : driver_(service.driver()),
-      client_(*protocol.client),
+      client_(protocol.client),
       prng_(seed),
       runner_(service,
               {.port = protocol.entry->name,
@@ -105,20 +109,39 @@ SimulatedFrontend::SimulatedFrontend(ObjectService& service, const SimulatedProt
                .on_fault = std::move(on_fault)},
               protocol.entry->request_timeout) {}
 
-std::function<void()> SimulatedFrontend::request(std::string bytes, Done done) {
+std::weak_ptr<SimulatedFrontend::Client> SimulatedFrontend::connect(std::string first_bytes,
+                                                                    Listener listener) {
   std::erase_if(links_, [](const std::shared_ptr<Link>& link) { return link->is_over(); });
-  const std::weak_ptr<Link> link =
-      links_.emplace_back(std::make_shared<Link>(*this, std::move(bytes), std::move(done)));
+  const std::weak_ptr<Link> link = links_.emplace_back(
+      std::make_shared<Link>(*this, std::move(first_bytes), std::move(listener)));
   driver_.post([link] {
     if (const std::shared_ptr<Link> alive = link.lock()) alive->open();
   });
-  return [link] {
-    if (const std::shared_ptr<Link> alive = link.lock()) alive->leave();
+  return link;
+}
+
+std::function<void()> SimulatedFrontend::request(std::string bytes, Done done) {
+  struct Exchange {
+    Done done;
+    std::string received{};
+    std::optional<kit::ExampleClient::Reply> reply{};
+    std::weak_ptr<Client> connection{};
   };
+  const auto exchange = std::make_shared<Exchange>(Exchange{std::move(done)});
+  const auto leave = [exchange] {
+    if (const std::shared_ptr<Client> alive = exchange->connection.lock()) alive->leave();
+  };
+  const auto on_bytes = [exchange, leave, client = client_](std::string_view piece) {
+    exchange->reply = client->parse_reply(exchange->received += piece);
+    if (exchange->reply) leave();
+  };
+  exchange->connection =
+      connect(std::move(bytes), {on_bytes, [exchange] { exchange->done(exchange->reply); }});
+  return leave;
 }
 
 void SimulatedFrontend::on_crashed() {
-  for (const std::shared_ptr<Link>& link : links_) link->finish(std::nullopt);
+  for (const std::shared_ptr<Link>& link : links_) link->finish();
 }
 
 }  // namespace parley

@@ -26,10 +26,25 @@ class SimulatedFrontend {
   using Done = std::function<void(std::optional<kit::ExampleClient::Reply> reply)>;
   using OnFault = std::function<void(const std::string& what)>;
 
+  /// Its functions must not call this object, apart from their own Client.
+  struct Listener {
+    std::function<void(std::string_view bytes)> on_bytes;
+    std::function<void()> on_closed;  ///< Runs once, also after `leave`.
+  };
+  /// The client's end of a connection.
+  class Client {
+   public:
+    virtual ~Client() = default;
+    virtual void write(std::string_view bytes) = 0;
+    virtual void leave() = 0;
+  };
+
   SimulatedFrontend(ObjectService& service, const SimulatedProtocol& protocol, std::uint64_t seed,
                     OnFault on_fault);
 
-  /// Sends the request in random pieces over a new connection. `done` must not call this object.
+  /// Opens a connection, whose bytes travel in random pieces.
+  std::weak_ptr<Client> connect(std::string first_bytes, Listener listener);
+  /// Sends a request of the example client over a new connection. `done` must not call this object.
   /// The result closes the connection, and may be called at any later time.
   std::function<void()> request(std::string bytes, Done done);
   void on_settled() { runner_.on_settled(); }
@@ -39,7 +54,7 @@ class SimulatedFrontend {
   class Link;
 
   ServiceDriver& driver_;
-  const kit::ExampleClient& client_;
+  const kit::ExampleClient* client_;
   Prng prng_;
   std::vector<std::shared_ptr<Link>> links_;
   FrontendRunner runner_;

@@ -103,6 +103,9 @@ class Run final : private ClusterObserver {
     if (run_.script == nullptr || run_.script->keeps_programs())
       programs_ = add(std::make_unique<ProgramWorkload>(run_, [this] { return all_done(); }));
     add(make_clients(run_));
+    for (const WorkloadPlan& each : plan_.workloads) {
+      if (each.asking == Asking::Etcd) add(make_etcd_clients(run_, each));
+    }
     if (simulator_.sources().settings.size() > 1) add(make_rollout(run_, setting_.listener));
     if (cluster_.setting().world.keeps_disk_history) add(make_advice_follower(run_));
     if (is_operated(simulator_, plan_) || run_.script != nullptr) add(make_record_faults(run_));

@@ -62,7 +62,7 @@ ServiceOptions draw_service(const Simulator& simulator, const Plan& plan, std::u
 bool only_submits(const Simulator& simulator, const Plan& plan) {
   const Tables& tables = simulator.tables();
   const auto makes_calls = [](const WorkloadPlan& workload) {
-    return workload.asking == Asking::Call || workload.asking == Asking::Redis;
+    return workload.asking == Asking::Call || workload.uses_port();
   };
   return simulator.script() == nullptr && std::ranges::none_of(plan.workloads, makes_calls) &&
          std::ranges::any_of(plan.workloads, [&](const WorkloadPlan& workload) {
@@ -102,7 +102,7 @@ SimulatedCluster::Setting draw_cluster(const Simulator& simulator, const Plan& p
     setting.work_per_step = SnapshotSchedule::work_min / (1 << prng.below(4));
   WorldSetting& world = setting.world;
   world.digest = simulator.options().digest;
-  world.observe_steps = plan.redis_workload() != nullptr ||
+  world.observe_steps = std::ranges::any_of(plan.workloads, &WorkloadPlan::uses_port) ||
                         ProgramWorkload::watches_steps(simulator) ||
                         plan.byzantine.lists(Behaviour::ThirdParty);
   world.evidence_detects_damage = simulator.evidence_detects_damage();

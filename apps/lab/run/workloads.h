@@ -11,6 +11,8 @@ namespace parley {
 std::unique_ptr<Workload> make_log_checks(RunContext& run);
 /// The plan's callers of objects and DApps, and its Redis clients.
 std::unique_ptr<Workload> make_clients(RunContext& run);
+/// The clients of one `etcd` workload.
+std::unique_ptr<Workload> make_etcd_clients(RunContext& run, const WorkloadPlan& plan);
 /// Rolls the settings of each reload through the nodes, one at a time in random order. A node that
 /// is down starts with them. `listener` may be null.
 std::unique_ptr<Workload> make_rollout(RunContext& run, StepListener* listener);

@@ -9,7 +9,7 @@
 namespace parley {
 
 std::vector<std::size_t> objects_of(const WorkloadPlan& workload, const Deployment& deployment) {
-  if (workload.asking == Asking::Redis) return {};  // RedisWorkload chooses its object.
+  if (workload.uses_port()) return {};
   const auto& objects = deployment.objects;
   const auto serves_others = [&](std::size_t position) {
     const InstanceId given = objects[position].instance;

@@ -224,12 +224,13 @@ class Section {
 };
 
 void read_workload(Section& section, Plan& plan) {
-  constexpr std::string_view names[] = {"submit", "call",  "collections",
-                                        "queues", "redis", "cache"};
+  constexpr std::string_view names[] = {"submit", "call",  "collections", "queues",
+                                        "redis",  "cache", "etcd"};
   WorkloadPlan workload;
   const std::optional<std::string> name = section.choice("name", names);
   workload.asking = name.value_or("submit") == "submit" ? Asking::Submit : Asking::Call;
   if (name == "redis" || name == "cache") workload.asking = Asking::Redis;
+  if (name == "etcd") workload.asking = Asking::Etcd;
   if (name == "collections" || name == "queues" || name == "cache") workload.variant = *name;
   section.text("object", workload.object);
   section.texts("methods", workload.methods);

@@ -37,7 +37,8 @@ std::string describe_reply(const Reply& reply) {
 }  // namespace
 
 std::optional<Bytes> method_of_words(Text words) {
-  const Text name = take_word(words);
+  const Text given = take_word(words);
+  const Text name = given == "set" ? "put" : given;
   const Text argument = take_word(words);
   if (argument.empty() || (name != "put" && !words.empty())) return std::nullopt;
   std::string message;

@@ -1,7 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The object's methods and results as text, for `parley call`, traces and the conformance suite.
-// The words are `put KEY VALUE`, `get KEY`, `del KEY` and `compact REVISION`.
+// The words are `put KEY VALUE`, `get KEY`, `del KEY` and `compact REVISION`. `set` means `put`,
+// because the simulator's operator writes its keys with it.
 #pragma once
 
 #include "plugins/object/mvcc/state.h"
