@@ -98,7 +98,7 @@ add_library(parley_fuzz STATIC ${fuzz_sources})
 # It has a constant of the same name as one of frame_fuzzer.cc.
 set_property(SOURCE fuzz/trace_fuzzer.cc PROPERTY SKIP_UNITY_BUILD_INCLUSION ON)
 target_link_libraries(parley_fuzz PUBLIC parley_driver parley_directories)
-parley_link_plugins(parley_fuzz object_kv)
+parley_link_plugins(parley_fuzz object_kv object_mvcc frontend_etcd)
 # These are apart, so that CI can build the server's fuzzers with ASan and without the lab.
 parley_glob(language_fuzz_sources fuzz/languages/*_fuzzer.cc fuzz/languages/table.cc)
 add_library(parley_language_fuzz STATIC ${language_fuzz_sources})

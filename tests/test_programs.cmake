@@ -28,8 +28,8 @@ set(authenticators plain ideal hmac_sha256 ed25519 interactive ecdsa_p256 mac_ve
 list(TRANSFORM authenticators PREPEND authenticator_)
 parley_add_test(unit/plugins/authenticator parley_fixtures PLUGINS ${authenticators})
 parley_add_test(unit/plugins/disseminator parley_kernel PLUGINS disseminator_optimistic_quorum)
-parley_add_test(unit/plugins/object parley_kernel
-  PLUGINS object_register object_kv object_queue object_lock)
+parley_add_test(unit/plugins/object parley_lab
+  PLUGINS object_register object_kv object_queue object_lock object_mvcc frontend_etcd)
 parley_add_test(unit/plugins/topology parley_lab PLUGINS ${topologies})
 parley_add_test(unit/plugins/store parley_lab
   PLUGINS store_memory store_rocksdb store_journal store_faulty)

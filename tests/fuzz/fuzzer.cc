@@ -17,6 +17,8 @@ constexpr std::array table = {
     Fuzzer{"registry", fuzz_registry, registry_seeds, 30'000},
     Fuzzer{"delta", fuzz_delta, delta_seeds, 300'000},
     Fuzzer{"http", fuzz_http, http_seeds, 50'000},
+    Fuzzer{"mvcc", fuzz_mvcc, mvcc_seeds, 20'000},
+    Fuzzer{"etcd", fuzz_etcd, etcd_seeds, 10'000},
     Fuzzer{"resp", fuzz_resp, resp_seeds, 300'000},
     Fuzzer{"resp_session", fuzz_resp_session, resp_session_seeds, 20'000},
     Fuzzer{"rdb", fuzz_rdb, rdb_seeds, 50'000},

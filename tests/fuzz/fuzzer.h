@@ -85,6 +85,12 @@ std::vector<Bytes> delta_seeds();
 int fuzz_registry(ByteView bytes);
 std::vector<Bytes> registry_seeds();
 
+int fuzz_mvcc(ByteView bytes);
+std::vector<Bytes> mvcc_seeds();
+
+int fuzz_etcd(ByteView bytes);
+std::vector<Bytes> etcd_seeds();
+
 int fuzz_canary(ByteView bytes);
 std::vector<Bytes> canary_seeds();
 

@@ -33,6 +33,7 @@ struct Layout {
   bool has_tls = false;
   std::string backend{};
   bool has_program = false;
+  bool has_etcd = false;  ///< A second store, for etcd's clients.
   PrincipalSet nodes{};
 
   /// Whether nodes that start empty from this file can found a store.
@@ -40,9 +41,9 @@ struct Layout {
 
   /// It stands for the file's content in revisions, so a run does not depend on any path.
   std::string name() const {
-    return fmt::format("{}-{}{}-{}{}-{}.toml", schema, founding.empty() ? "unset" : founding,
+    return fmt::format("{}-{}{}-{}{}{}-{}.toml", schema, founding.empty() ? "unset" : founding,
                        has_tls ? "-tls" : "", backend, has_program ? "-program" : "",
-                       fmt::join(names_of(nodes), ""));
+                       has_etcd ? "-etcd" : "", fmt::join(names_of(nodes), ""));
   }
 
   std::string toml() const {
@@ -61,6 +62,13 @@ struct Layout {
         "[[object]]\nname = 'kv'\ntype = 'kv'\nmembers = '*'\nstore = 'journal'\nbackend = {{ use "
         "= '{}'{} }}\n",
         backend, backend == "chain" && nodes.size() == 1 ? ", members_min = 1" : "");
+    if (has_etcd) {
+      text += fmt::format(
+          "[[object]]\nname = 'meta'\ntype = 'mvcc'\nmembers = '*'\nstore = 'journal'\nbackend = "
+          "'{}'\n"
+          "[[frontend]]\ntype = 'etcd'\nobject = 'meta'\n",
+          backend == "chain" ? "multi_paxos" : backend);
+    }
     if (!has_program) return text;
     return text + fmt::format(
                       "[[topology]]\nname = 'rings'\nuse = 'token_ring'\n[[program]]\nname = "

@@ -5,6 +5,7 @@
 #pragma once
 
 #include "apps/control/revision/running_change.h"
+#include "apps/lab/etcd/clients.h"
 #include "tests/sim/node/past_checks.h"
 
 namespace parley::past {
@@ -14,11 +15,14 @@ using Tally = std::map<std::string, std::uint64_t>;
 
 class Life {
  public:
-  Life(Files& files, std::uint64_t seed)
+  Life(Files& files, std::uint64_t seed, bool has_etcd = false)
       : prng_(seed ^ 0x70617374),
-        first_(draw_first_file()),
+        first_(draw_first_file(has_etcd)),
         cluster_(files.simulator_of(first_), files.sources_of(first_), seed),
-        admin_(cluster_, files, first_) {}
+        admin_(cluster_, files, first_) {
+    const Deployment& deployment = cluster_.nodes.tables().first().deployment;
+    if (has_etcd) etcd_.emplace(cluster_.nodes, *etcd_lab::served_object(deployment, {}), 2, seed);
+  }
 
   /// Returns the violation, or nothing.
   std::string run() {
@@ -40,6 +44,7 @@ class Life {
     if (nodes().size() == 1 && grow() && !has_ended()) settle();
     for (std::uint64_t left = 2 + prng_.below(4); left > 0; --left) live_through(past);
     live_through(disasters);
+    check_etcd_clients();
     tally_["advice followed"] = admin_.advice_followed();
     tally_["healthy verdicts checked"] = checks_.healthy_verdicts();
     tally_["acknowledged writes"] = cluster_.acknowledged.size();
@@ -153,12 +158,26 @@ class Life {
     if (admin_.found(at)) checks_.violate("one_founding", "parley apply --found has succeeded");
   }
 
+  /// A second founding begins the revisions anew, which no client can notice.
+  void check_etcd_clients() {
+    const auto is_founding = [](const std::string& excuse) { return says(excuse, "founded"); };
+    if (!etcd_ || has_ended() || std::ranges::any_of(excuses_, is_founding)) return;
+    cluster_.act([&] { etcd_->wind_down(); });
+    if (!cluster_.await([&] { return etcd_->unfinished().empty(); }))
+      checks_.violate("settles", "etcd's clients wait for" + etcd_->unfinished());
+    etcd_->ledger().audit();
+    if (const std::optional<Violation>& found = etcd_->ledger().violation())
+      checks_.violate(found->invariant, found->message);
+    for (const CheckTally& check : etcd_->ledger().tallies())
+      tally_[check.name] = check.evaluations;
+  }
+
   // The founding.
 
-  Layout draw_first_file() {
+  Layout draw_first_file(bool has_etcd) {
     const std::uint64_t author = prng_.below(3);  // A person, `parley start` or `parley init`.
     is_generated_ = author > 0;
-    Layout first{.schema = chance(2) ? 1 : 2, .has_tls = author == 2};
+    Layout first{.schema = chance(2) ? 1 : 2, .has_tls = author == 2, .has_etcd = has_etcd};
     if (is_generated_ && first.schema == 1) first.founding = "all";
     first.backend = chance(2) ? "raft" : "multi_paxos";
     for (std::uint32_t count = chance(3) ? 3 : 1; next_node_.value < count; ++next_node_.value)
@@ -396,6 +415,7 @@ class Life {
       const PrincipalSet one{any_of(empty)};
       cluster_.runs(one.members().front()) ? kill(one) : start(one);
     };
+    if (etcd_) etcd_->ledger().expect_lost_writes();
     wait(1s, 6s);
     const PrincipalId at = any_of(survivors);
     if (chance(3)) try_to_found(at);
@@ -462,6 +482,7 @@ class Life {
   Cluster cluster_;
   Operator admin_;
   Checks checks_{cluster_, admin_};
+  std::optional<etcd_lab::Clients> etcd_;
   Tally tally_;
   std::set<std::string> excuses_;
   bool is_over_ = false;

@@ -15,13 +15,13 @@ std::uint64_t number_from(const char* variable, std::uint64_t otherwise) {
   return text == nullptr ? otherwise : std::stoull(text);
 }
 
-TEST(RandomPastTest, EveryRunbookWorksAndNoAdviceLosesAWrite) {
+Tally live_seeds(std::uint64_t usual_count, bool has_etcd) {
   const std::uint64_t first = number_from("PARLEY_FIRST_SEED", 1);
-  const std::uint64_t count = number_from("PARLEY_PAST_SEEDS", 12);
+  const std::uint64_t count = number_from("PARLEY_PAST_SEEDS", usual_count);
   Files files;
   Tally total;
   for (std::uint64_t seed = first; seed < first + count; ++seed) {
-    Life life{files, seed};
+    Life life{files, seed, has_etcd};
     const std::string violation = life.run();
     if (count == 1) fmt::print("{}", life.log());
     if (!violation.empty()) ADD_FAILURE() << "\nseed " << seed << ": " << violation;
@@ -31,7 +31,15 @@ TEST(RandomPastTest, EveryRunbookWorksAndNoAdviceLosesAWrite) {
     ++total["runs"];
   }
   for (const auto& [name, number] : total) fmt::print("{:>9}  {}\n", number, name);
-  EXPECT_GT(total["acknowledged writes"], 0U);
+  return total;
+}
+
+TEST(RandomPastTest, EveryRunbookWorksAndNoAdviceLosesAWrite) {
+  EXPECT_GT(live_seeds(12, false)["acknowledged writes"], 0U);
+}
+
+TEST(EtcdPastTest, NoWatchMissesAChangeAndNoRevisionFalls) {
+  EXPECT_GT(live_seeds(4, true)["etcd_watch"], 0U);
 }
 
 }  // namespace

@@ -176,6 +176,8 @@ class Cluster final : private ClusterObserver {
     for (WorkloadPlan& workload : plan.workloads) workload.asking = Asking::Call;
     SimulatedCluster::Setting setting = draw_cluster(simulator, plan, seed);
     setting.needs_founding_order = needs_founding_order;
+    if (!frontends_of(simulator.tables().deployment).entries.empty())
+      setting.world.observe_steps = true;
     return setting;
   }
   void write() {
