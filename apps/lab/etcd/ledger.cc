@@ -13,10 +13,10 @@ struct CheckName {
 };
 /// In the order of Check.
 constexpr auto check_names = std::to_array<CheckName>({
-    {"etcd_revision", "reply", "no request was answered"},
+    {"etcd_revision", "response", "no request was answered"},
     {"etcd_read", "key", "no read was answered"},
     {"etcd_watch", "change", "no watch has seen a change"},
-    {"etcd_progress", "reply", "no progress was reported"},
+    {"etcd_progress", "response", "no progress was reported"},
     {"etcd_lease", "lease", "no lease has ended"},
 });
 

@@ -61,9 +61,7 @@ class VersionedStore final : public ManagedObject,
   std::optional<std::string> refusal_for_client(ByteView result) const override;
   void snapshot_to_describe(Bytes& out) const override;
   std::string describe_snapshot(ByteView snapshot) const override;
-  std::vector<std::string> examples() const override {
-    return {"put k {n}", "del k", "compact {n}", "get k"};
-  }
+  std::vector<std::string> examples() const override { return {"put k {n}", "del k", "get k"}; }
 
  private:
   Progress progress() const;
