@@ -37,8 +37,8 @@ void Watches::on_request(const SharedRpc& rpc, Text request) {
   const auto add = [&](Request each) {
     return stream.requests.emplace_back(std::make_shared<Request>(std::move(each)));
   };
-  if (in.has(2)) add({Request::Cancel, {.id = cancellation.number(1)}, store_.floor().revision});
-  if (in.has(3)) add({Request::Progress, {}, store_.floor().revision});
+  if (in.has(2)) add({Request::Cancel, {.id = cancellation.number(1)}, 0});
+  if (in.has(3)) add({Request::Progress, {}, 0});
   if (!in.has(1)) return;
   if (!rpc->reserve(request.size())) return rpc->fail(mvcc::Code::TooManyRequests);
   const auto done = [rpc, creation = add({Request::Create, *watch}), size = request.size()](
@@ -84,12 +84,13 @@ void Watches::answer_requests(Stream& stream) {
   for (; !stream.requests.empty() && stream.requests.front()->revision;
        stream.requests.pop_front()) {
     Request& request = *stream.requests.front();
-    const std::int64_t revision = request.revision.value_or(0);
-    if (request.kind == Request::Create) create(stream, std::move(request.watch), revision);
+    if (request.kind == Request::Create)
+      create(stream, std::move(request.watch), request.revision.value_or(0));
     if (request.kind == Request::Cancel) cancel(stream, request.watch.id, 0);
     if (request.kind == Request::Progress) {
-      // A client that repeats its request faster than the store advances still gets an answer.
-      stream.progress_owed = stream.progress_owed.value_or(revision);
+      store_.look_at_replica();
+      // A client that repeats its request while the store advances still gets an answer.
+      stream.progress_owed = stream.progress_owed.value_or(store_.floor().revision);
       answer_progress(stream);
     }
   }

@@ -46,7 +46,7 @@ class Watches {
   struct Request {
     enum Kind : std::uint8_t { Create, Cancel, Progress } kind;
     Watch watch{};
-    std::optional<std::int64_t> revision{};  ///< Of the store. A creation waits for it.
+    std::optional<std::int64_t> revision{};  ///< The store's, for which a creation waits.
   };
   struct Stream {
     SharedRpc rpc;
