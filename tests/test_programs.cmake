@@ -21,14 +21,16 @@ parley_add_test(unit/assembly parley_fixtures PLUGINS object_kv backend_raft)
 parley_add_test(unit/checkers parley_lab)
 parley_add_test(unit/plugins/kit parley_lab)
 
-# Without jemalloc, because a test of the key-value store reads the C library's statistics.
+# Without jemalloc, because a test of the key-value store reads the C library's statistics. The
+# tests of objects do not link the lab, which the build with ASan leaves out.
 parley_begin_test_program(plugin_tests)
 set(authenticators plain ideal hmac_sha256 ed25519 interactive ecdsa_p256 mac_vector batch_signature
   ttp matrix hmac_sha1 rsa_pss ghash_aes)
 list(TRANSFORM authenticators PREPEND authenticator_)
 parley_add_test(unit/plugins/authenticator parley_fixtures PLUGINS ${authenticators})
 parley_add_test(unit/plugins/disseminator parley_kernel PLUGINS disseminator_optimistic_quorum)
-parley_add_test(unit/plugins/object parley_lab
+parley_add_test(unit/plugins/object parley_service
+  SOURCES ${PROJECT_SOURCE_DIR}/apps/lab/etcd/proto.cc
   PLUGINS object_register object_kv object_queue object_lock object_mvcc frontend_etcd)
 parley_add_test(unit/plugins/topology parley_lab PLUGINS ${topologies})
 parley_add_test(unit/plugins/store parley_lab

@@ -12,7 +12,8 @@ verb_campaign() {
     fail "campaign takes one name; see ./dev help"
   verb_setup
   case $1 in
-    simulate | storage | byzantine | dapps | explore | redis | operator | apply | nodes | losses | etcd)
+    simulate | storage | byzantine | dapps | explore | redis | operator | apply | nodes | losses | \
+      etcd)
       configure_gcc
       compile build parley every_plugin
       "campaign_$1"

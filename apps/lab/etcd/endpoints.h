@@ -5,6 +5,7 @@
 #pragma once
 
 #include "apps/lab/cluster/simulated_cluster.h"
+#include "apps/lab/etcd/grpc_call.h"
 #include "apps/lab/etcd/ledger.h"
 
 namespace parley::etcd_lab {

@@ -1,42 +1,13 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The client's side of one gRPC call on a connection of its own, and the protocol buffers that it
-// carries. It shares no code with the frontend. It decodes no headers, so a call that ends without
-// a message has failed for an unknown reason.
+// The client's side of one gRPC call on a connection of its own. It decodes no headers, so a call
+// that ends without a message has failed for an unknown reason.
 #pragma once
 
-#include <map>
-
+#include "apps/lab/etcd/proto.h"
 #include "apps/lab/redis/simulated_frontend.h"
 
 namespace parley::etcd_lab {
-
-class Proto {
- public:
-  Proto& add(std::uint32_t tag, std::int64_t number);
-  Proto& add(std::uint32_t tag, std::string_view text);
-  Proto& add(std::uint32_t tag, const Proto& message) { return add(tag, text_of(message.bytes_)); }
-  const Bytes& bytes() const { return bytes_; }
-
- private:
-  Bytes bytes_;
-};
-
-/// A field that is absent is 0 or empty.
-class Fields {
- public:
-  explicit Fields(std::string_view message);
-  std::int64_t number(std::uint32_t tag) const;
-  std::string text(std::uint32_t tag) const;
-  Fields part(std::uint32_t tag) const { return Fields{text(tag)}; }
-  std::vector<Fields> parts(std::uint32_t tag) const;
-  /// In the header of a response.
-  std::int64_t revision() const { return part(1).number(3); }
-
- private:
-  std::map<std::uint64_t, std::int64_t> numbers_;
-  std::multimap<std::uint64_t, std::string> texts_;
-};
 
 class GrpcCall : public std::enable_shared_from_this<GrpcCall> {
  public:

@@ -6,11 +6,12 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <set>
 
 #include "apps/checkers/invariants.h"
 #include "apps/lab/check_tally.h"
-#include "apps/lab/etcd/grpc_call.h"
+#include "apps/lab/etcd/proto.h"
 
 namespace parley::etcd_lab {
 

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <nghttp2/nghttp2.h>
 
+#include "apps/service/admission_queue.h"
 #include "apps/service/disk/space_gate.h"
 #include "plugins/frontend/etcd/watch_index.h"
 #include "tests/fixtures/etcd_host.h"

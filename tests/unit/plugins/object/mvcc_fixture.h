@@ -5,7 +5,7 @@
 
 #include <gtest/gtest.h>
 
-#include "apps/lab/etcd/grpc_call.h"
+#include "apps/lab/etcd/proto.h"
 #include "plugins/object/mvcc/mvcc.h"
 
 namespace parley::mvcc_test {
