@@ -40,7 +40,7 @@ class EtcdFrontend final : public Frontend {
 
   FrontendHost& host_;
   Port port_{host_};
-  Service service_{host_};
+  Service service_{port_};
   std::map<ConnectionId, Connection> connections_;
   std::optional<Duration> ready_at_;  ///< When the node was last ready, or has started.
   Duration review_at_{};
@@ -58,9 +58,8 @@ void EtcdFrontend::review() {
   port_.member_id = id_of_name(node.self);
   leads_ = node.leader == node.self;
   if (node.is_ready || !ready_at_) ready_at_ = now;
-  const bool is_leaderless = now - ready_at_.value_or(now) >= leaderless_after;
-  service_.set_leaderless(is_leaderless);
-  if (is_leaderless) {
+  port_.is_leaderless = now - ready_at_.value_or(now) >= leaderless_after;
+  if (port_.is_leaderless) {
     for (auto& [id, connection] : connections_) connection.end_streams(mvcc::Code::NoLeader, false);
   }
   service_.store().look_at_replica();

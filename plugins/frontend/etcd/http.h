@@ -66,7 +66,8 @@ class HttpServer {
   virtual void take_output(std::string& out, std::size_t size) = 0;
   /// Whether the connection must be closed after the output that has been taken.
   virtual bool is_over() const = 0;
-  /// The bytes of responses that have not been taken: of one stream, and of those that have ended.
+  /// The bytes of responses that have not been taken: of one stream, and of those that were
+  /// complete before any of them was taken.
   virtual std::size_t backlog(StreamId stream) const = 0;
   virtual std::size_t ended_backlog() const = 0;
   virtual std::size_t buffered_bytes() const = 0;

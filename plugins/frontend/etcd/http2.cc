@@ -65,7 +65,8 @@ class Http2 final : public HttpServer {
     std::size_t backlog = 0;
     std::vector<std::pair<std::string, std::string>> trailers{};
     bool has_ended = false;
-    bool is_deferred = false;  ///< The library waits to be told of more.
+    bool has_streamed = false;  ///< A part was taken before it had ended.
+    bool is_deferred = false;   ///< The library waits to be told of more.
   };
   struct Event {
     enum Kind : std::uint8_t { Head, Body, BodyEnded, Closed } kind;
@@ -197,7 +198,7 @@ void Http2::on_stream_closed(StreamId id) {
 void Http2::release(Stream& stream, std::size_t bytes) {
   stream.backlog -= bytes;
   backlog_ -= bytes;
-  if (stream.has_ended) ended_backlog_ -= bytes;
+  if (stream.has_ended && !stream.has_streamed) ended_backlog_ -= bytes;
 }
 
 void Http2::deliver_events() {
@@ -252,7 +253,7 @@ void Http2::send_end(StreamId id, std::span<const Header> trailers) {
   Stream* const stream = find(id);
   if (stream == nullptr) return;
   stream->has_ended = true;
-  ended_backlog_ += stream->backlog;
+  if (!stream->has_streamed) ended_backlog_ += stream->backlog;
   for (const Header& each : trailers) stream->trailers.emplace_back(each.name, each.value);
   resume(id, *stream);
 }
@@ -260,6 +261,7 @@ void Http2::send_end(StreamId id, std::span<const Header> trailers) {
 ssize_t Http2::read_body(StreamId id, std::span<std::uint8_t> room, std::uint32_t& flags) {
   Stream* const stream = find(id);
   if (stream == nullptr) return NGHTTP2_ERR_TEMPORAL_CALLBACK_FAILURE;
+  stream->has_streamed = stream->has_streamed || !stream->has_ended;
   std::size_t size = 0;
   while (size < room.size() && !stream->parts.empty()) {
     const Text piece = Text{stream->parts.front()}.substr(stream->taken, room.size() - size);

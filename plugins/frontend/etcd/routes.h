@@ -21,6 +21,7 @@ enum class Handling : std::uint8_t {
   Defragment,
   Version,
   Health,
+  Liveness,  ///< It needs no quorum.
 };
 
 struct Route {

@@ -15,8 +15,6 @@ constexpr std::size_t congestion_bytes = std::size_t{2} << 20;
 constexpr std::size_t grpc_prefix_size = 5;
 constexpr Text grpc_type = "application/grpc";
 constexpr Text json_type = "application/json";
-/// Patroni takes a falling term for a stale node, and a backend's term restarts at each handover.
-constexpr std::int64_t announced_term = 1;
 
 int http_status_of(int grpc_code) {
   switch (grpc_code) {
@@ -61,7 +59,9 @@ Rpc::Rpc(std::shared_ptr<Channel> channel, StreamId stream, const RequestHead& h
       needs_leader_(head.needs_leader) {}
 
 bool Rpc::is_congested() const {
-  return is_open_ && channel_->http->ended_backlog() > congestion_bytes;
+  // A renewal has a small reply, and must not wait.
+  return is_open_ && route_->handling == Handling::Store &&
+         channel_->http->ended_backlog() > congestion_bytes;
 }
 
 bool Rpc::reserve(std::size_t bytes) {
@@ -111,7 +111,7 @@ void Rpc::reply(std::int64_t revision, Text response) {
   message.reserve(response.size() + 64);
   message.resize(grpc_prefix_size);
   mvcc::MessageWriter{message}.add_message(
-      1, mvcc::numbers_message(1, {port.cluster_id, port.member_id, revision, announced_term}));
+      1, mvcc::numbers_message(1, {port.cluster_id, port.member_id, revision, port.term()}));
   message += response;
   if (is_grpc_) {
     const std::size_t size = message.size() - grpc_prefix_size;

@@ -19,6 +19,11 @@ struct Port {
   std::int64_t member_id = 0;
   std::uint64_t last_rpc = 0;
   std::set<ConnectionId> changed{};  ///< Their output or their buffers, in this turn.
+  bool is_leaderless = false;        ///< For longer than an election takes.
+
+  /// Clients such as Patroni avoid a node whose term is below one that they have seen. A backend's
+  /// own term restarts at each handover, and would make them avoid all nodes.
+  std::int64_t term() const { return is_leaderless ? 1 : 2; }
 };
 
 /// What the calls of one connection share.

@@ -17,7 +17,7 @@ std::int64_t id_of_name(Text name) {
 }
 
 void Service::on_opened(Rpc& rpc) const {
-  if (is_leaderless_ && rpc.needs_leader()) rpc.fail(mvcc::Code::NoLeader);
+  if (port_.is_leaderless && rpc.needs_leader()) rpc.fail(mvcc::Code::NoLeader);
 }
 
 void Service::on_closed(const Rpc& rpc) {
@@ -50,6 +50,7 @@ void Service::on_message(const SharedRpc& rpc, Text message) {
       return rpc->reply_page(200, "{\"etcdserver\":" + quoted + ",\"etcdcluster\":" + quoted + '}');
     }
     case Handling::Health:
+    case Handling::Liveness:
       return answer_health(rpc);
   }
 }
@@ -93,14 +94,16 @@ void Service::after_read(const SharedRpc& rpc, bool is_linearizable, Job::Done a
 
 void Service::answer_status(Rpc& rpc, const mvcc::Progress& progress) const {
   const FrontendStatus node = host_.status();
-  const bool has_leader = !node.leader.empty() && !is_leaderless_;
-  std::string response = mvcc::numbers_message(
-      3, {progress.used_bytes, has_leader ? id_of_name(node.leader) : 0, progress.applied,
-          static_cast<std::int64_t>(node.term), progress.applied});
+  const bool has_leader = !node.leader.empty() && !port_.is_leaderless;
+  // etcdctl divides by the size.
+  const std::int64_t size = std::max<std::int64_t>(progress.used_bytes, 1);
+  std::string response =
+      mvcc::numbers_message(3, {size, has_leader ? id_of_name(node.leader) : 0, progress.applied,
+                                static_cast<std::int64_t>(node.term), progress.applied});
   mvcc::MessageWriter out{response};
   mvcc::add_text(out, 2, announced_version);
   if (!has_leader) mvcc::add_text(out, 8, mvcc::status_of(mvcc::Code::NoLeader).message);
-  mvcc::add_number(out, 9, progress.used_bytes);
+  mvcc::add_number(out, 9, size);
   mvcc::add_number(out, 12, progress.quota_bytes);
   rpc.reply(progress.revision, response);
 }
@@ -128,7 +131,8 @@ void Service::answer_health(const SharedRpc& rpc) {
                     std::string{R"({"health":")"} + (is_healthy ? "true" : "false") +
                         R"(","reason":")" + std::string{mvcc::status_of(code).message} + "\"}");
   };
-  if (is_leaderless_) return answer(mvcc::Code::NoLeader);
+  if (rpc->route().handling == Handling::Liveness) return answer(mvcc::Code::Ok);
+  if (port_.is_leaderless) return answer(mvcc::Code::NoLeader);
   after_read(rpc, true,
              [answer](const mvcc::Reply& reply, const mvcc::Progress&) { answer(reply.code); });
 }

@@ -13,8 +13,8 @@ std::int64_t id_of_name(Text name);
 
 class Service {
  public:
-  /// The host outlives it.
-  explicit Service(FrontendHost& host) : host_(host) {}
+  /// The port outlives it.
+  explicit Service(const Port& port) : port_(port) {}
 
   void on_opened(Rpc& rpc) const;
   void on_message(const SharedRpc& rpc, Text message);
@@ -24,7 +24,6 @@ class Service {
   bool advance();
   /// Whether work waits for clients to read.
   bool awaits_clients() const { return store_.has_held_jobs() || watches_.has_waiting_streams(); }
-  void set_leaderless(bool is_leaderless) { is_leaderless_ = is_leaderless; }
   StoreClient& store() { return store_; }
   Watches& watches() { return watches_; }
 
@@ -43,11 +42,11 @@ class Service {
   void answer_members(Rpc& rpc) const;
   void answer_health(const SharedRpc& rpc);
 
-  FrontendHost& host_;
+  const Port& port_;
+  FrontendHost& host_ = port_.host;
   StoreClient store_{host_};
   Watches watches_{host_, store_};
   std::vector<Compaction> compactions_;
-  bool is_leaderless_ = false;
 };
 
 }  // namespace parley::etcd

@@ -20,6 +20,12 @@ constexpr std::size_t fan_out_bytes_max = std::size_t{64} << 20;
 constexpr std::size_t event_overhead = 32;
 constexpr Duration page_retry_pause = 100ms;
 
+/// etcd's Go client resumes its watches after a timeout, and gives all of them up after other
+/// errors.
+void interrupt(Rpc& rpc) {
+  rpc.fail(mvcc::Code::TimedOut);
+}
+
 std::optional<std::vector<mvcc::Change>> changes_of(const mvcc::Reply& reply) {
   return reply.code == mvcc::Code::Ok ? mvcc::decode_changes(reply.body) : std::nullopt;
 }
@@ -32,7 +38,7 @@ void Watches::on_request(const SharedRpc& rpc, Text request) {
   const mvcc::Message cancellation{in.text(2), "n"};
   if (!in.is_valid() || !watch || !cancellation.is_valid()) return rpc->fail(mvcc::Code::Malformed);
   Stream& stream = streams_.try_emplace(rpc->id(), Stream{rpc}).first->second;
-  if (stream.requests.size() >= stream_requests_max) return rpc->fail(mvcc::Code::TooManyRequests);
+  if (stream.requests.size() >= stream_requests_max) return interrupt(*rpc);
   busy_.insert(rpc->id());
   const auto add = [&](Request each) {
     return stream.requests.emplace_back(std::make_shared<Request>(std::move(each)));
@@ -40,11 +46,11 @@ void Watches::on_request(const SharedRpc& rpc, Text request) {
   if (in.has(2)) add({Request::Cancel, {.id = cancellation.number(1)}, 0});
   if (in.has(3)) add({Request::Progress, {}, 0});
   if (!in.has(1)) return;
-  if (!rpc->reserve(request.size())) return rpc->fail(mvcc::Code::TooManyRequests);
+  if (!rpc->reserve(request.size())) return interrupt(*rpc);
   const auto done = [rpc, creation = add({Request::Create, *watch}), size = request.size()](
                         const mvcc::Reply& reply, const mvcc::Progress&) {
     rpc->release(size);
-    if (reply.code != mvcc::Code::Ok) return rpc->fail(reply.code);
+    if (reply.code != mvcc::Code::Ok) return interrupt(*rpc);
     creation->revision = reply.revision;
   };
   // A watch from now on must not begin at this node's floor, which may be old.
@@ -199,13 +205,13 @@ std::optional<std::int64_t> Watches::match(std::span<const mvcc::Change> changes
   std::int64_t revision = 0;
   for (const mvcc::Change& change : changes) {
     if (change.revision != revision && bytes >= fan_out_bytes) return change.revision - 1;
-    if (bytes >= fan_out_bytes_max) return std::nullopt;
     revision = change.revision;
     current_.visit_candidates(change.key, [&](Serial serial) {
       if (!entries_.at(serial).watch.wants(change)) return;
       deliveries[serial].push_back(&change);
       bytes += event_overhead + change.pair.size() + change.previous.size();
     });
+    if (bytes >= fan_out_bytes_max) return std::nullopt;
   }
   return through;
 }

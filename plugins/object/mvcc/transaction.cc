@@ -12,6 +12,8 @@ constexpr std::uint64_t request_work_min = 1'000'000;
 constexpr std::uint64_t request_passes_max = 4;
 /// So few operations on single keys stay within every limit of a reply.
 constexpr std::size_t small_request_operations_max = 4;
+/// Comparing so many bytes counts as looking at one key.
+constexpr std::size_t compared_bytes_per_key = 256;
 /// The numbers and tags of a KeyValue.
 constexpr std::size_t pair_overhead_max = 64;
 
@@ -42,6 +44,10 @@ bool has_relation(Comparison::Relation relation, std::strong_ordering order) {
   return holds.at(relation);
 }
 
+std::size_t pair_size(const Version& version, bool with_value) {
+  return pair_overhead_max + (with_value ? version.size() : version.key().size());
+}
+
 bool passes_filters(const RangeRequest& range, const Version& version) {
   const auto is_within = [](std::int64_t number, std::int64_t least, std::int64_t most) {
     return number >= least && (most == 0 || number <= most);
@@ -62,6 +68,7 @@ class Transaction {
 
   /// Chooses the branches, and finds every error that the state before the request causes.
   Code plan(const Operation& operation) {
+    is_alone_ = !std::holds_alternative<TxnRequest>(operation.request);
     const Code code = check(operation);
     if (code != Code::Ok) return code;
     return added_bytes_ == 0 || allowance_.has_room(state_, added_bytes_) ? code : Code::NoSpace;
@@ -87,15 +94,16 @@ class Transaction {
   }
 
   Code check(const PutRequest& put) {
-    if (put.lease != 0 && state_.leases.find(put.lease) == nullptr) return Code::LeaseNotFound;
+    const bool lacks_lease = put.lease != 0 && state_.leases.find(put.lease) == nullptr;
     std::size_t size = put.key.size() + put.value.size();
     if (put.keeps_value || put.keeps_lease) {
       const Version* const old = history_.find(put.key);
-      if (old == nullptr) return Code::KeyNotFound;
+      // etcd finds these two errors in another order inside a transaction.
+      if (old == nullptr) return lacks_lease && is_alone_ ? Code::LeaseNotFound : Code::KeyNotFound;
       if (put.keeps_value) size = old->size();
     }
     added_bytes_ += Version::charge_for(size);
-    return Code::Ok;
+    return lacks_lease ? Code::LeaseNotFound : Code::Ok;
   }
 
   static Code check(const DeleteRequest& /*deletion*/) { return Code::Ok; }
@@ -118,6 +126,7 @@ class Transaction {
     const bool is_value = comparison.attribute == Attribute::Value;
     bool result = !is_value && has_relation(comparison.relation, 0 <=> comparison.number);
     history_.scan(comparison.keys, history_.revision(), allowance_.work, [&](const Version& each) {
+      if (is_value) allowance_.work += comparison.value.size() / compared_bytes_per_key;
       result = has_relation(comparison.relation,
                             is_value ? each.value() <=> comparison.value
                                      : number_of(each, comparison.attribute) <=> comparison.number);
@@ -129,8 +138,7 @@ class Transaction {
   Code write_pairs(MessageWriter& out, std::uint32_t tag, std::span<const Version* const> versions,
                    bool with_values) const {
     std::size_t size = 0;
-    for (const Version* const each : versions)
-      size += pair_overhead_max + (with_values ? each->size() : each->key().size());
+    for (const Version* const each : versions) size += pair_size(*each, with_values);
     if (response_.size() + size > allowance_.reply_size_max()) return Code::ReplyTooLarge;
     out.reserve(size);
     for (const Version* const each : versions) {
@@ -143,15 +151,23 @@ class Transaction {
   Code run(const RangeRequest& range, MessageWriter& out) {
     if (!range.keys.is_single() && check_work() != Code::Ok) return check_work();
     const std::int64_t revision = range.revision > 0 ? range.revision : history_.revision();
-    const std::size_t limit = range.limit > 0 ? static_cast<std::size_t>(range.limit) : SIZE_MAX;
+    std::size_t limit = range.limit > 0 ? static_cast<std::size_t>(range.limit) : SIZE_MAX;
     const bool is_sorted = range.sorted_by == Attribute::Key && !range.descends;
+    // A client that reads in pages goes on while there are more, and would repeat a refused page.
+    const bool may_end_early = is_alone_ && is_sorted && range.limit > 0;
     std::vector<const Version*> found;
+    std::size_t size = 0;
     std::int64_t count = 0;
     bool is_counted = !range.count_only || range.keys.is_single();
     if (is_counted) {
       history_.scan(range.keys, revision, allowance_.work, [&](const Version& each) {
         ++count;
-        if (!range.count_only && passes_filters(range, each)) found.push_back(&each);
+        if (range.count_only || !passes_filters(range, each)) return true;
+        size += pair_size(each, !range.keys_only);
+        if (may_end_early && size > allowance_.reply_size_max()) limit = found.size();
+        if (range.sorted_by == Attribute::Value)
+          allowance_.work += each.size() / compared_bytes_per_key;
+        found.push_back(&each);
         is_counted = !is_sorted || found.size() <= limit;
         return is_counted;
       });
@@ -220,6 +236,7 @@ class Transaction {
   const std::string& response_;
   std::uint64_t work_max_;
   std::uint64_t added_bytes_ = 0;
+  bool is_alone_ = true;       ///< The request is no transaction.
   std::vector<bool> choices_;  ///< Of each transaction that runs, in order: whether it succeeds.
   std::size_t next_choice_ = 0;
 };

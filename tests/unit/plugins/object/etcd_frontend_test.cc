@@ -298,6 +298,7 @@ TEST_F(EtcdFrontendTest, EveryFailureHasEtcdsStatus) {
   for (const auto& [result, status] : rows) {
     host.failure = result;
     EXPECT_EQ(client.call("KV/Put", key("k")).status(), status);
+    EXPECT_EQ(client.watch(key("k")).status(), "14 etcdserver: request timed out");
   }
   host.failure.reset();
   EXPECT_EQ(client.call("KV/Put", put("k", std::string(2 << 20, 'v'))).status(),
@@ -312,9 +313,36 @@ TEST_F(EtcdFrontendTest, EveryFailureHasEtcdsStatus) {
   EXPECT_EQ(guarded.status(), "14 etcdserver: no leader");
   EXPECT_EQ(patient.status(), " ");
   EXPECT_TRUE(http("GET /health HTTP/1.1\r\n\r\n").starts_with("HTTP/1.1 503"));
+  EXPECT_TRUE(http("GET /health?serializable=true HTTP/1.1\r\n\r\n").starts_with("HTTP/1.1 200"));
+  const Fields status = client.call("Maintenance/Status", {}).messages.at(0);
+  EXPECT_EQ(std::tuple(status.part(1).number(4), status.number(3), status.number(4)),
+            std::tuple(1, 1, 0));
   host.stop();
   client.exchange();
   EXPECT_EQ(patient.status(), "14 etcdserver: server stopped");
+}
+
+TEST_F(EtcdFrontendTest, UnreadRepliesHoldFurtherOnesButNoRenewal) {
+  for (const char* name : {"k1", "k2", "k3"}) write_elsewhere(name, std::string(1 << 20, 'v'));
+  const int large = client.open("KV/Range");
+  client.streams.at(large).reads = false;
+  client.send(large, all_keys());
+  client.exchange();
+  const GrpcClient::Stream& held = client.call("KV/Range", all_keys());
+  EXPECT_EQ(client.call("Lease/LeaseKeepAlive", Proto{}.add(1, 1)).messages.size(), 1U);
+  EXPECT_TRUE(held.headers.empty());
+  client.streams.at(large).reads = true;
+  client.exchange();
+  EXPECT_EQ(held.messages.size(), 1U);
+}
+
+TEST_F(EtcdFrontendTest, OneChangeForManyWatchesIsNotBufferedForAllAtOnce) {
+  for (int i = 0; i < 80; ++i) client.watch(key("k"));
+  write_elsewhere("k", std::string(1 << 20, 'v'));
+  host.turn();
+  EXPECT_LT(host.clients.at(client.id).buffered, 70U << 20);
+  client.exchange();
+  for (const auto& [number, stream] : client.streams) EXPECT_EQ(stream.revisions(0).size(), 1U);
 }
 
 TEST_F(EtcdFrontendTest, AConnectionHasABoundedNumberOfPendingRequests) {
@@ -332,7 +360,7 @@ TEST_F(EtcdFrontendTest, JsonHasTheFormOfEtcdsGateway) {
   };
   const std::vector<std::pair<std::string, std::string>> rows{
       {post("/v3/lease/grant", R"({"TTL":60,"ID":"7"})"),
-       R"("raft_term":"1"},"ID":"7","TTL":"60"})"},
+       R"("raft_term":"2"},"ID":"7","TTL":"60"})"},
       {post("/v3/kv/put", R"({"key":"YQ==","value":"_w","lease":7,"other":[]})"),
        R"("revision":"2")"},
       {post("/v3beta/kv/range", R"({"key":"AA==","rangeEnd":"AA==","sort_order":"DESCEND"})"),

@@ -259,7 +259,7 @@ TEST(MvccTest, AFullStoreTakesDeletionsCompactionsAndRenewals) {
   EXPECT_FALSE(store.object.adds_data(method_of(Op::Txn, Proto{}.add(2, step(3, key("a"))))));
 }
 
-TEST(MvccTest, ARequestWhoseReplyIsTooLargeHasNoEffect) {
+TEST(MvccTest, ARequestWithTooLargeAReplyOrTooMuchWorkHasNoEffect) {
   Stamped store;
   store.object.set_memory_quota(32 << 20);
   for (int i = 0; i < 9; ++i)
@@ -269,6 +269,11 @@ TEST(MvccTest, ARequestWhoseReplyIsTooLargeHasNoEffect) {
   EXPECT_EQ(store.ask(Op::Delete, all_keys().add(3, 1)).code, Code::ReplyTooLarge);
   EXPECT_EQ(store.ask(Op::Range, all_keys().add(8, 1)).fields().number(4), 9);
   EXPECT_EQ(store.progress.revision, 10);
+  const Fields page = store.ask(Op::Range, all_keys().add(3, 10'000)).fields();
+  EXPECT_EQ(std::tuple(page.parts(2).size(), page.number(3), page.number(4)), std::tuple(7U, 1, 9));
+  Proto sorts;
+  for (int i = 0; i < 128; ++i) sorts.add(2, step(1, all_keys().add(3, 1).add(6, 4).add(8, 1)));
+  EXPECT_EQ(store.ask(Op::Txn, sorts).code, Code::TooManyOperations);
 }
 
 TEST(MvccTest, ALeaseRunsOnlyWhileTheStoreServes) {
