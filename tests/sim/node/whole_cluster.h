@@ -12,6 +12,7 @@
 #include "apps/lab/operations/marker_writes.h"
 #include "apps/lab/run/run_setting.h"
 #include "apps/service/encoded_call.h"
+#include "apps/service/frontend/frontend_settings.h"
 #include "tests/sim/node/changing_cluster.h"
 
 namespace parley::whole_cluster {
