@@ -30,7 +30,6 @@ list(TRANSFORM authenticators PREPEND authenticator_)
 parley_add_test(unit/plugins/authenticator parley_fixtures PLUGINS ${authenticators})
 parley_add_test(unit/plugins/disseminator parley_kernel PLUGINS disseminator_optimistic_quorum)
 parley_add_test(unit/plugins/object parley_service
-  SOURCES ${PROJECT_SOURCE_DIR}/apps/lab/etcd/proto.cc
   PLUGINS object_register object_kv object_queue object_lock object_mvcc frontend_etcd)
 parley_add_test(unit/plugins/topology parley_lab PLUGINS ${topologies})
 parley_add_test(unit/plugins/store parley_lab

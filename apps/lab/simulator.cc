@@ -12,7 +12,7 @@
 #include "apps/lab/apply/step_faults.h"
 #include "apps/lab/byzantine/targets.h"
 #include "apps/lab/conformance/default_config.h"
-#include "apps/lab/etcd/endpoints.h"
+#include "apps/lab/etcd/served_object.h"
 #include "apps/lab/history/dialect.h"
 #include "apps/lab/redis/redis_workload.h"
 #include "apps/lab/replay/earlier_release.h"

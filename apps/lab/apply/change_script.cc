@@ -4,7 +4,7 @@
 #include "apps/assembly/plugin_uses.h"
 #include "apps/assembly/reload_rules.h"
 #include "apps/control/revision/electorate.h"
-#include "apps/lab/etcd/endpoints.h"
+#include "apps/lab/etcd/served_object.h"
 #include "apps/lab/redis/redis_workload.h"
 #include "apps/lab/world/workload.h"
 #include "core/kernel/open_membership.h"

@@ -9,20 +9,7 @@ namespace {
 constexpr Duration client_timeout = 8s;
 constexpr std::uint32_t reply_window = std::uint32_t{1} << 30;
 
-bool is_etcd(const FrontendEntry& entry) {
-  return entry.plugin.name == "etcd";
-}
-
 }  // namespace
-
-const ObjectEntry* served_object(const Deployment& deployment, std::string_view name) {
-  for (const FrontendEntry& entry : frontends_of(deployment).entries) {
-    if (!is_etcd(entry) || (!name.empty() && entry.object != name)) continue;
-    const auto found = std::ranges::find(deployment.objects, entry.object, &ObjectEntry::name);
-    if (found != deployment.objects.end()) return &*found;
-  }
-  return nullptr;
-}
 
 Endpoints::Endpoints(SimulatedCluster& nodes, const ObjectEntry& object, Ledger& ledger,
                      std::uint64_t seed)

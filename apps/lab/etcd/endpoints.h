@@ -7,11 +7,9 @@
 #include "apps/lab/cluster/simulated_cluster.h"
 #include "apps/lab/etcd/grpc_call.h"
 #include "apps/lab/etcd/ledger.h"
+#include "apps/lab/etcd/served_object.h"
 
 namespace parley::etcd_lab {
-
-/// The object that a frontend of the type `etcd` serves. If `name` is not empty, it has that name.
-const ObjectEntry* served_object(const Deployment& deployment, std::string_view name);
 
 class Endpoints final : private ClusterObserver {
  public:
