@@ -122,6 +122,7 @@ parley_sanitize_unoptimized(parley_driver parley_management parley_host parley_e
 parley_take_sources(command_sources parley/server)
 add_library(parley_command OBJECT ${command_sources})
 target_link_libraries(parley_command PUBLIC parley_driver parley_commit CLI11::CLI11)
+target_include_directories(parley_command SYSTEM PRIVATE ${jemalloc_INCLUDE_DIRS})
 
 parley_take_sources(node_sources parley/node)
 add_executable(parley_node ${node_sources})

@@ -91,7 +91,7 @@ MemoryLoad MemoryMeter::load() const {
   // The allocator's statistics take a while to collect.
   if (resident <= MemoryPressure::hurry_above) return {resident, resident};
   const HeapUse heap = read_heap_use().value_or(HeapUse{});
-  // A large heap maps address space ahead of need and never unmaps it, so no wait would free that.
+  // Pages that HeapMapper had to leave mapped take new data, and no wait would free them.
   return {share_without(0, heap.retained),
           share_without(heap.fragmented + heap.releasable, heap.retained)};
 }

@@ -1,6 +1,5 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <fmt/format.h>
-#include <sys/resource.h>
 
 #include <cstdio>
 #include <memory>
@@ -10,44 +9,14 @@
 #include <vector>
 
 #include "apps/host/startup/exit_codes.h"
+#include "apps/parley/server/allocator.h"
 #include "apps/parley/server/default_deployment.h"
 #include "apps/parley/server/path_arguments.h"
 #include "apps/parley/verbs/verb.h"
 #include "apps/text/suggestion.h"
 #include "parley_version.h"
 
-/// The options of jemalloc, which it reads at the first allocation.
-extern "C" {
-[[gnu::visibility("default")]] const char* malloc_conf = nullptr;
-}
-
 namespace {
-
-#define PARLEY_LIMITED_HEAP "narenas:1,oversize_threshold:0"
-
-/// By default jemalloc has several arenas and never unmaps what one of them has freed, which can
-/// double the address space in use. A large heap is still not unmapped, because the holes could
-/// exceed the kernel's limit on the number of mappings. For the same reason, a heap that is
-/// unmapped gets slabs of four pages where jemalloc would use one or two.
-void fit_allocator_to_address_space(int /*argc*/, char** /*argv*/, char** /*environment*/) {
-  constexpr rlim_t unmapped_heap_max = rlim_t{2} << 30;
-  rlimit space{RLIM_INFINITY, RLIM_INFINITY};
-  rlimit data = space;
-  ::getrlimit(RLIMIT_AS, &space);
-  ::getrlimit(RLIMIT_DATA, &data);
-  const rlim_t limit = space.rlim_cur < data.rlim_cur ? space.rlim_cur : data.rlim_cur;
-  if (limit > unmapped_heap_max) {
-    malloc_conf = limit == RLIM_INFINITY ? nullptr : PARLEY_LIMITED_HEAP;
-    return;
-  }
-  malloc_conf = PARLEY_LIMITED_HEAP
-      ",retain:false,dirty_decay_ms:0,slab_sizes:32-32:4|64-64:4|128-128:4|256-256:4|"
-      "512-512:4|1024-1024:4|2048-2048:4|4096-4096:4|8192-8192:4";
-}
-
-// Runs before the constructors of shared libraries, which allocate.
-[[gnu::used, gnu::section(".preinit_array")]] auto* before_any_allocation =
-    &fit_allocator_to_address_space;
 
 /// Help that starts with what to type. The footer is that example; what follows
 /// its first empty line comes last.
@@ -142,6 +111,7 @@ void parley::verbs::add_group(CLI::App& app, Action& action, const char* heading
 }
 
 int main(int argc, char** argv) {
+  parley::map_limited_heap();
   std::vector<std::string> arguments{argv + std::min(argc, 1), argv + argc};
   if (!complete_arguments(arguments)) return parley::exit_code::usage;
   CLI::App app;
