@@ -22,8 +22,9 @@ from servers import HOST, Parley, ask, read_reply, running, wait_until
 MIB = 1 << 20
 # With its header, the allocator rounds a value of this size up by a quarter.
 VALUE_SIZE = 4096
-# This size grows by a fifth, and one transaction has room for all keys of a full store.
-REWRITTEN_SIZE = 10000
+# The first size grows by a fifth, and the second would grow by half in one allocation. One
+# transaction has room for all keys of a full store.
+REWRITTEN_SIZES = (10000, 16384)
 PATIENCE = 900
 
 
@@ -78,13 +79,15 @@ class FullStore(Parley):
         used = self.metric(self.leader(), "parley_kv_memory_used_bytes")
         print(f"the store is full at {used / MIB:.0f} MiB, {used / self.memory:.1%} of a node")
 
-    def restart_empty(self, quota_mib: int) -> None:
+    def restart_empty(self, quota_mib: int | None) -> None:
         """New processes also have new peaks."""
         for index in range(3):
             self.kill(index)
             shutil.rmtree(self.folder / "data" / f"r{index}")
         self.keys = 0
-        self.with_resp(f'memory_quota = "{quota_mib}MiB"').start(0, 1, 2)
+        if quota_mib is not None:
+            self.with_resp(f'memory_quota = "{quota_mib}MiB"')
+        self.start(0, 1, 2)
 
     def shrink(self, keys: int) -> None:
         self.stop_writer()
@@ -124,20 +127,21 @@ class FullStore(Parley):
         return command.wait(), log.read_text().strip()
 
 
-def rewrite(store: FullStore) -> None:
+def rewrite(store: FullStore, size: int) -> None:
     """A short transaction makes each replica hold all values twice."""
-    commands = [set_byte(key, 0) for key in range(store.keys)]
-    reply = store.pipeline([[b"MULTI"], *commands, [b"EXEC"]])[-1]
-    if reply != str([str(REWRITTEN_SIZE)] * store.keys):
+    commands = [set_byte(key, size - 1) for key in range(1, store.keys)]
+    reply = store.pipeline([[b"MULTI"], [b"FLUSHALL"], *commands, [b"EXEC"]])[-1]
+    # On a busy machine it outlasts the request's timeout. Each node must still apply it.
+    if reply != str(["OK", *[str(size)] * len(commands)]) and not reply.startswith("-UNKNOWN"):
         raise RuntimeError(store.exits() or reply[:200])
     wait_until(
         "each node has applied the transaction",
-        lambda: store.exits() or all(ask(port, "GETBIT key:000000000000 1") == "1"
+        lambda: store.exits() or all(ask(port, "EXISTS key:000000000000") == "0"
                                      for port in store.ports),
     )
     if exits := store.exits():
         raise RuntimeError(exits)
-    print(f"transaction: rewrote {store.keys} keys; peak {store.peak_percent()}%", flush=True)
+    print(f"transaction: rewrote {len(commands)} keys; peak {store.peak_percent()}%", flush=True)
 
 
 def snapshots(store: FullStore) -> str:
@@ -205,14 +209,15 @@ def handover(store: FullStore) -> str:
     store.stop_writer()
     done = subprocess.run([store.program, *words], capture_output=True, text=True)
     if done.returncode != 0:
-        raise RuntimeError(done.stdout + done.stderr)
+        raise RuntimeError(store.exits() or done.stdout + done.stderr)
     return outcome + "moved only without load"
 
 
 def run(store: FullStore, quota_mib: int) -> None:
-    store.fill(REWRITTEN_SIZE)
-    rewrite(store)
-    store.restart_empty(quota_mib)
+    for size in REWRITTEN_SIZES:
+        store.fill(size)
+        rewrite(store, size)
+        store.restart_empty(quota_mib if size == REWRITTEN_SIZES[-1] else None)
     store.fill(VALUE_SIZE)
     steps: dict[str, Callable[[], str]] = {
         "snapshot": lambda: snapshots(store),

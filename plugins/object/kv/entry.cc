@@ -15,7 +15,7 @@ constexpr std::size_t key_size_mask = 0x0FFF'FFFF;
 /// A long value gets up to a sixteenth more room, so that repeated APPENDs take linear time.
 std::size_t value_capacity(std::size_t size) {
   constexpr std::size_t exact_below = 4096;
-  if (size < exact_below || size == string_page_size) return size;
+  if (size < exact_below || size == page_size_for(size)) return size;
   const std::size_t step = std::bit_floor(size) / 16;
   return (size + step - 1) / step * step;
 }

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "plugins/object/kv/string_value.h"
 
+#include "core/base/assert.h"
 #include "plugins/object/kv/tree.h"
 
 namespace parley::kv {
@@ -31,9 +32,19 @@ std::strong_ordering StringValue::operator<=>(const StringValue& other) const {
 }
 
 void append_pages(Tree& pages, std::string_view text, std::size_t size) {
+  PARLEY_ASSERT(text.empty() || pages.empty());
+  const auto size_of_page = [size](std::size_t index) {
+    return page_size_for(size - index * string_page_size);
+  };
+  if (!pages.empty()) {
+    const Tree::Cursor last = pages.at(pages.size() - 1);
+    const std::size_t wanted = size_of_page(pages.size() - 1);
+    if (last->value().size() < wanted)
+      pages.replace(last, EntryPointer::make_sized({}, last->value(), wanted, 0, no_deadline));
+  }
   while (pages.size() * string_page_size < size) {
     pages.insert(pages.end(), 0,
-                 EntryPointer::make_sized({}, text, string_page_size, 0, no_deadline));
+                 EntryPointer::make_sized({}, text, size_of_page(pages.size()), 0, no_deadline));
     text.remove_prefix(std::min(text.size(), string_page_size));
   }
 }

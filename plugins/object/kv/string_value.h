@@ -15,10 +15,18 @@ namespace parley::kv {
 
 class Tree;
 
-/// A longer string has pages.
-inline constexpr std::size_t flat_string_size_max = std::size_t{64} << 10;
+/// A longer string has pages. Above 14 KiB, jemalloc adds a page of its own to each allocation, and
+/// a string could take half as much again as it is charged.
+inline constexpr std::size_t flat_string_size_max = std::size_t{13} << 10;
 /// With its header, a page fits an allocation of 8 KiB.
 inline constexpr std::size_t string_page_size = 8'160;
+
+/// The size of the smallest page with room for `size` bytes. The last page of a string may be
+/// shorter than the others, by whole KiB.
+constexpr std::size_t page_size_for(std::size_t size) {
+  constexpr std::size_t step = 1024;
+  return string_page_size - (string_page_size - std::min(size, string_page_size)) / step * step;
+}
 
 /// A view, which is valid until the string changes.
 class StringValue {
@@ -68,6 +76,7 @@ class StringValue {
 };
 
 /// Appends pages with the text, and then with zeros, until all pages hold at least `size` bytes.
+/// Precondition: there is no text, or no page yet.
 void append_pages(Tree& pages, std::string_view text, std::size_t size);
 /// Precondition: the pages exist.
 void write_pages(Tree& pages, std::size_t offset, std::string_view text);

@@ -15,6 +15,7 @@
 #include "plugins/object/kv/budget.h"
 #include "plugins/object/kv/quota.h"
 #include "tests/support/directories.h"
+#include "tests/unit/budget/allocations.h"
 #include "tests/unit/plugins/object/kv_script_fixture.h"
 
 namespace parley::kv {
@@ -247,6 +248,27 @@ TEST_F(BudgetTest, DeliveriesShrinkToTheReserveAndAnAcknowledgementFreesIt) {
   EXPECT_LE(leader.memory_used(), limit);
   say("xack jobs g 1000000-0");
   EXPECT_MENTIONS(say(read), "1000000-");
+}
+
+TEST(LongStringTest, NoAllocationIsLargeAndLittleIsWasted) {
+  constexpr std::size_t padded_above = 14 << 10;  // By jemalloc.
+  for (std::size_t size = flat_string_size_max; size < 100'000; size += 997) {
+    EntryPointer entry;
+    const std::size_t blocks_before = allocated_blocks;
+    const std::size_t bytes =
+        peak_of([&] { entry = EntryPointer::make_sized("k", {}, size, 1, 1); });
+    EXPECT_LE(bytes, size + size / 8) << size;
+    EXPECT_GE(allocated_blocks - blocks_before, bytes / padded_above + 1) << size;
+  }
+}
+
+TEST_F(BudgetTest, ASketchMayHavePages) {
+  // Each of the 16,384 registers is a run of its own.
+  const std::string header{"HYLL\1\0\0\0\0\0\0\0\0\0\0\x80", 16};
+  call({"set", "p", header + std::string(16'384, '\0')});
+  EXPECT_EQ(say("pfcount p"), integer(0));
+  EXPECT_EQ(say("pfadd p a"), integer(1));
+  EXPECT_EQ(say("pfcount p"), integer(1));
 }
 
 TEST_F(BudgetTest, AStringWithPagesBehavesLikeAFlatOne) {

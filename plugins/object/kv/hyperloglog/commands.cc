@@ -8,13 +8,17 @@
 namespace parley::kv::hyperloglog {
 namespace {
 
-/// Sets `text` to the key's sketch, and leaves it empty if the key is absent.
-Refusal find_sketch(const Call& call, std::string_view key, std::string_view& text) {
+/// A client may store a sparse sketch that is longer than a dense one.
+constexpr std::size_t stored_sketch_size_max = std::size_t{64} << 10;
+
+/// Sets `text` to the key's sketch, and leaves it empty if the key is absent. It may point into
+/// `buffer`.
+Refusal find_sketch(const Call& call, std::string_view key, std::string_view& text,
+                    std::string& buffer) {
   const Entry* const entry = call.keys.find(key);
   if (entry == nullptr) return std::nullopt;
   if (holds_collection(entry)) return wrong_type();
-  // No sketch is long enough to have pages.
-  if (entry->string().size() <= flat_string_size_max) text = entry->string().piece_at(0);
+  if (entry->string().size() <= stored_sketch_size_max) text = entry->string().joined(buffer);
   if (is_sketch(text)) return std::nullopt;
   return CommandReply{
       CommandReply::Failure{"WRONGTYPE Key is not a valid HyperLogLog string value."}};
@@ -29,7 +33,8 @@ Refusal merge_sketches(Call& call, Words keys, Sketch* sketch) {
   if (!call.meter.spend(cost::of_bytes(registers_count))) return over_budget(call.meter);
   for (const std::string_view key : keys) {
     std::string_view text;
-    if (Refusal refusal = find_sketch(call, key, text)) return refusal;
+    std::string buffer;
+    if (Refusal refusal = find_sketch(call, key, text, buffer)) return refusal;
     if (!call.meter.spend(cost::of_parsing(text.size()))) return over_budget(call.meter);
     if (!text.empty() && sketch != nullptr && !sketch->merge(text)) return corrupt_sketch();
   }
@@ -65,7 +70,8 @@ std::optional<bool> add_to_sparse(Call& call, std::string_view stored, Words ele
 
 CommandReply run_pfadd(Call& call) {
   std::string_view stored;
-  if (Refusal refusal = find_sketch(call, call.words[1], stored)) return *refusal;
+  std::string buffer;
+  if (Refusal refusal = find_sketch(call, call.words[1], stored, buffer)) return *refusal;
   const Words elements = call.words.subspan(2);
   bool changed = stored.empty();
   if (!stored.empty() && is_dense(stored)) {
