@@ -40,7 +40,7 @@ void for_each_key(const CommandSpec& spec, Words words, Visit&& visit) {
   for (std::int64_t i = spec.first_key; i > 0 && i <= last; i += spec.key_step) {
     visit(words[static_cast<std::size_t>(i)]);
   }
-  const Words movable = movable_keys(spec, words);
+  const Words movable = spec.key_count_at == 0 ? Words{} : movable_keys(spec, words);
   for (std::size_t i = 0; i < movable.size(); i += counted_key_step(spec)) visit(movable[i]);
   if (spec.more_keys != nullptr) std::ranges::for_each(spec.more_keys(words), visit);
 }
