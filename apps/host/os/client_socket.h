@@ -19,6 +19,9 @@ class ClientSocket {
   struct Tasks {
     Task on_readable;
     Task on_writable;
+    /// The memory that they work on. With many clients it is rarely in the processor's cache, so
+    /// it is loaded while the previous client is served.
+    std::span<const std::byte> state{};
   };
   /// How much the next read may take. The caller has accounted for `assured` bytes. A thread that
   /// reads ahead takes more only while the port has memory to spare.

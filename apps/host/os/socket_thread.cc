@@ -94,9 +94,19 @@ void SocketThread::review_spare() {
   unassured_bytes_max_ = std::min(spare_(), unassured_bytes_per_thread_max);
 }
 
+/// Each step loads what the next one reads. No message follows the closing of its channel.
+void SocketThread::prefetch_for(std::span<const Message> later) {
+  if (later.size() > 2) __builtin_prefetch(&later[2].channel->listener_);
+  if (later.size() > 1) __builtin_prefetch(later[1].channel->listener_);
+  if (!later.empty() && later[0].channel->listener_ != nullptr)
+    later[0].channel->listener_->prefetch();
+}
+
 void SocketThread::take_events(const Batch& batch) {
   std::string_view bytes = batch.bytes;
+  std::span<const Message> later = batch.messages;
   for (const auto& [channel, kind, size] : batch.messages) {
+    prefetch_for(later = later.subspan(1));
     Listener* const listener = channel->listener_;
     if (kind == Kind::Read) {
       const std::string_view own = bytes.substr(0, static_cast<std::size_t>(std::max(size, {})));

@@ -26,6 +26,8 @@ class SocketThread final : public std::enable_shared_from_this<SocketThread> {
     /// `result` is as read_some returns it. The bytes are valid during the call.
     virtual void on_received(std::ptrdiff_t result, std::string_view bytes) = 0;
     virtual void on_progress() = 0;
+    /// One of the other functions will be called soon.
+    virtual void prefetch() const = 0;
     virtual void on_next_turn() = 0;
     virtual void on_write_failed() = 0;
 
@@ -98,6 +100,7 @@ class SocketThread final : public std::enable_shared_from_this<SocketThread> {
   void order(Message message);
   void post_orders();
   void take_events(const Batch& batch);
+  static void prefetch_for(std::span<const Message> later);
   void wake_due();
   void review_spare();
 

@@ -18,6 +18,7 @@ class ThreadedSocket final : public ClientSocket, private SocketThread::Listener
   ThreadedSocket(std::shared_ptr<SocketThread> thread, int fd, Tasks tasks)
       : thread_(std::move(thread)),
         channel_(thread_->open(fd, *this)),
+        state_(tasks.state),
         tasks_(std::make_shared<const Tasks>(std::move(tasks))) {}
   ~ThreadedSocket() override { thread_->close(channel_); }
   ThreadedSocket(const ThreadedSocket&) = delete;
@@ -90,6 +91,14 @@ class ThreadedSocket final : public ClientSocket, private SocketThread::Listener
     if (std::exchange(awaits_readable_, false)) run(&Tasks::on_readable);
   }
 
+  void prefetch() const override {
+    constexpr std::size_t cache_line_bytes = 64;
+    __builtin_prefetch(&input_);
+    __builtin_prefetch(tasks_.get());
+    for (std::size_t at = 0; at < state_.size(); at += cache_line_bytes)
+      __builtin_prefetch(&state_[at]);
+  }
+
   void on_next_turn() override {
     is_woken_ = false;
     const bool is_readable = awaits_readable_ && (!input_.empty() || end_);
@@ -122,6 +131,7 @@ class ThreadedSocket final : public ClientSocket, private SocketThread::Listener
 
   std::shared_ptr<SocketThread> thread_;
   SocketThread::Channel& channel_;
+  std::span<const std::byte> state_;
   std::shared_ptr<const Tasks> tasks_;
   std::string input_;
   std::optional<std::ptrdiff_t> end_;  ///< What the last read returned, if nothing follows.

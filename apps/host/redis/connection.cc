@@ -75,8 +75,8 @@ Connection::Connection(EventLoop& loop, int fd, Owner& owner, const PortFacts& f
       replies_(owner.buffers().replies(), *this),
       transfer_(owner.buffers().transfers(), *this),
       tls_(visit_.begin_tls()),
-      socket_(
-          owner.socket_threads().open(fd, {[this] { on_readable(); }, [this] { on_writable(); }})),
+      socket_(owner.socket_threads().open(fd, {[this] { on_readable(); }, [this] { on_writable(); },
+                                               std::as_bytes(std::span{this, 1})})),
       timer_(loop,
              [this] {
                // Who waits for the object is not idle.
