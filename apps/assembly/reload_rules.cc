@@ -424,6 +424,8 @@ std::vector<std::string> changed_tables(const Deployment& running, const Deploym
   compare_lists("dissemination", &Deployment::dissemination, same_dissemination);
   compare_lists("object", &Deployment::objects,
                 [](const ObjectEntry& a, const ObjectEntry& b) { return a.hosts() == b.hosts(); });
+  if (std::ranges::count(names, "object") == 0)
+    compare("object", [](D d) { return resp_of(d).object_quotas; });
   compare("program", [](D d) { return d.programs.size(); });
   compare("dapp", [](D d) { return d.dapps.size(); });
   compare("keys", [](D d) { return std::tie(d.key_epoch, d.key_directory); });

@@ -231,8 +231,11 @@ void CallLimiter::raise_reply_limit() {
 resp::ClientMemory measure_memory(const ObjectService& service, InstanceId object,
                                   std::uint64_t limit) {
   const Deployment& deployment = service.tables().deployment;
+  const ObjectEntry* const entry = deployment.object(object);
+  // A port that serves only PARLEY.CALL has no object.
+  const std::string& name = entry == nullptr ? resp_of(deployment).object : entry->name;
   resp::ClientMemory memory{.limit = limit,
-                            .has_cautious_quota = resp_of(deployment).memory_quota > 0};
+                            .has_cautious_quota = configured_quota(deployment, name) > 0};
   for (const auto& each : service.supervisors()) {
     // A trace lowers the quota that this node derives, but not those of the others.
     if (each->route().id == object && !never_copies_state(service.tables(), each->route()) &&

@@ -76,7 +76,7 @@ void ReplicaSupervisor::start() {
   const RespSettings& resp = resp_of(parts_.tables.deployment);
   memory_use_.capacity = parts_.driver.capacity_for(route_);
   memory_use_.capacity_for_two = parts_.driver.capacity_for_two(route_);
-  memory_use_.configured = resp.object == base_name(route_.name) ? resp.memory_quota : 0;
+  memory_use_.configured = configured_quota(parts_.tables.deployment, route_.name);
   update_offer();
   marks_owner_ = engine().marks_owner();
   // A revision with a handover is adopted only if the nodes support this version. The members need
@@ -162,9 +162,9 @@ std::optional<StoreFigures> ReplicaSupervisor::reported_figures() const {
   return figures_.of_leader(engine().standing().owner);
 }
 
-/// Empty unless this is the store of the Redis port.
+/// Empty unless clients have a port for this object.
 Bytes ReplicaSupervisor::own_figures() const {
-  if (resp_of(parts_.tables.deployment).object != base_name(route_.name) ||
+  if (!is_served_store(parts_.tables.deployment, base_name(route_.name)) ||
       parts_.driver.suspension(route_.id) != nullptr)
     return {};
   const std::optional<std::uint64_t> used = engine().memory_used();

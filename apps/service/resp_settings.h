@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <map>
 #include <string>
 #include <vector>
 
@@ -38,6 +39,8 @@ struct RespSettings {
   std::size_t io_threads = 0;  ///< With the node's own thread. 0: derived from the cores.
   /// From the cluster's revision. If it is set, `auth_file` is not read.
   std::string password_verifier{};
+  /// `memory_quota` of each [[object]] that has one, by its name. Read it with configured_quota.
+  std::map<std::string, std::uint64_t, std::less<>> object_quotas{};
 };
 
 /// The defaults, if the deployment has no such section.
@@ -50,6 +53,15 @@ inline const RespSettings& resp_of(const Deployment& deployment) {
 inline bool is_served_store(const Deployment& deployment, std::string_view object) {
   return resp_of(deployment).object == object ||
          std::ranges::count(frontends_of(deployment).entries, object, &FrontendEntry::object) > 0;
+}
+
+/// The quota of the object's own table, or else that of [resp] if that names the object.
+/// 0: the members derive it from their memory.
+inline std::uint64_t configured_quota(const Deployment& deployment, std::string_view object) {
+  const RespSettings& resp = resp_of(deployment);
+  const auto own = resp.object_quotas.find(base_name(object));
+  if (own != resp.object_quotas.end()) return own->second;
+  return resp.object == base_name(object) ? resp.memory_quota : 0;
 }
 
 /// Whether calls from clients can reach the object, directly or as a part of a DApp.

@@ -164,6 +164,9 @@ constexpr parley_field object_fields[] = {
      "Object of type oracle that decides this object's members. With multi_paxos, it is the "
      "Oracle of a hierarchy, which then replaces failed members."},
     {"store", type_plugin, 1, nullptr, 0, 0, "Storage plugin of each replica."},
+    {"memory_quota", PARLEY_FIELD_SIZE, 0, "0B", 0, std::int64_t{1} << 50,
+     "Maximum size of the object's data. With 0B, the quota of [resp] applies if that table names "
+     "the object, and otherwise the members derive one from their memory limits."},
     instance_field,
 };
 

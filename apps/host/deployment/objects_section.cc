@@ -35,6 +35,8 @@ class ObjectsSection {
     read_members(table, object);
     const bool has_backend = read_backend(table, object);
     const std::string master = table.text("configuration");
+    if (const std::int64_t quota = table.integer("memory_quota"); quota > 0)
+      reading_.object_quotas[object.name] = static_cast<std::uint64_t>(quota);
     if (!has_object || !has_backend || !has_store) {
       if (reading_.options.observes) without_code_.push_back(std::move(object));
       return;

@@ -138,6 +138,7 @@ struct Reading {
   /// The numbers that were known before the entries were read, and the last one that was given out.
   std::map<std::string, InstanceId, std::less<>> reserved_numbers{};
   std::uint16_t last_number = 0;
+  std::map<std::string, std::uint64_t, std::less<>> object_quotas{};  ///< As in RespSettings.
   std::vector<PortAddressUse> port_addresses{};
   std::map<std::string, SourceSpan> frontend_places{};  ///< By name.
 

@@ -169,10 +169,11 @@ void check_without_object(Reading& reading, TableReader& table) {
 }  // namespace
 
 void read_resp(Reading& reading, TableReader& root) {
+  const auto resp = std::make_shared<RespSettings>();
+  resp->object_quotas = reading.object_quotas;
+  if (root.entry("resp") != nullptr || !resp->object_quotas.empty()) reading.deployment.resp = resp;
   if (root.entry("resp") != nullptr) {
     read_table(reading, root, "resp", [&](TableReader& table) {
-      const auto resp = std::make_shared<RespSettings>();
-      reading.deployment.resp = resp;
       read_keys(table, *resp);
       read_serve(reading, table, *resp);
       check_port_tls(table);

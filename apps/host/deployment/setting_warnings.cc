@@ -9,6 +9,7 @@
 #include "apps/host/deployment/object_profile.h"
 #include "apps/service/resp_settings.h"
 #include "apps/text/quantity.h"
+#include "core/api/managed_object.h"
 #include "core/kernel/clock_drift.h"
 #include "core/objects/large_values.h"
 #include "core/text/text.h"
@@ -112,9 +113,26 @@ class SettingsReview {
         resp.bulk_bytes_max > logged_method_size_max) {
       warn_if_set(Kind::NoEffect, "resp.bulk_max", backend.refusal(Capability::LargeValues));
     }
+    review_quota(object, path);
     if (profile.master == nullptr) return;
     review_master(object, *profile.master);
     masters_.insert(profile.master - deployment_.objects.data());
+  }
+
+  void review_quota(const ObjectEntry& object, const std::string& path) {
+    const RespSettings& resp = resp_of(deployment_);
+    if (!resp.object_quotas.contains(object.name)) return;
+    if (resp.object == object.name) {
+      warn_if_set(Kind::NoEffect, "resp.memory_quota",
+                  "object '" + object.name + "' has a `memory_quota` of its own");
+    }
+    const ObjectFactory* const type = catalogue_.object(object.object.name);
+    const std::unique_ptr<Object> empty =
+        type == nullptr ? nullptr : type->create(object.object.config);
+    if (empty != nullptr && dynamic_cast<const ManagedObject*>(empty.get()) == nullptr) {
+      warn_if_set(Kind::NoEffect, path + "memory_quota",
+                  "type '" + object.object.name + "' does not measure its memory");
+    }
   }
 
   /// At most a minority, which is also assumed of a backend that does not state its quorums.

@@ -97,21 +97,20 @@ MemoryLoad MemoryMeter::load() const {
 }
 
 std::string configured_quota_warning(const Tables& tables, const LocalNode& node) {
-  const RespSettings& resp = resp_of(tables.deployment);
   MemoryShares shares;
   for (const ObjectEntry& object : tables.deployment.objects) {
     const InstanceRoute* const route = tables.instance(object.instance);
-    if (resp.memory_quota == 0 || base_name(object.name) != resp.object || route == nullptr ||
-        !route->hosts.contains(node.self) || object.clients.contains(node.self))
+    const std::uint64_t quota = configured_quota(tables.deployment, object.name);
+    if (quota == 0 || route == nullptr || !route->hosts.contains(node.self) ||
+        object.clients.contains(node.self))
       continue;
     const MemoryCapacity capacity = memory_capacity(tables, *route, node);
-    shares.set(resp.object, route->id,
-               {.capacity = capacity.once,
-                .configured = resp.memory_quota,
-                .capacity_for_two = capacity.twice});
+    shares.set(
+        base_name(object.name), route->id,
+        {.capacity = capacity.once, .configured = quota, .capacity_for_two = capacity.twice});
   }
   const std::string warning = shares.warning(tables.deployment.principals[node.self.value].name);
-  return warning.empty() ? warning : warning + "; lower [resp] memory_quota, or add memory";
+  return warning.empty() ? warning : warning + "; lower memory_quota, or add memory";
 }
 
 }  // namespace parley

@@ -43,7 +43,7 @@ class MemoryMeter {
   std::uint64_t idle_mapped_;
 };
 
-/// A warning with its remedy if the node cannot hold `[resp] memory_quota`, or else an empty text.
+/// A warning with its remedy if the node cannot hold a configured quota, or else an empty text.
 std::string configured_quota_warning(const Tables& tables, const LocalNode& node);
 
 }  // namespace parley

@@ -150,13 +150,13 @@ class RespPort final : public RedisServer, public Connection::Owner, public Clie
     if (!parts_.service.running() || cluster_version() < cluster_version_node_limits) return;
     const ObjectStatus object = parts_.objects.status(facts_.instance);
     if (object.memory_quota == 0) return;
-    const bool is_configured = resp_of(parts_.tables.deployment).memory_quota > 0;
+    const Deployment& deployment = parts_.tables.deployment;
+    const bool is_configured = configured_quota(deployment, resp_of(deployment).object) > 0;
     if (is_quota_worth_logging(logged_quota_, object.memory_quota, is_configured))
       logged_quota_ = object.memory_quota;
     const ClientMemory& memory = resources_.memory();
-    const std::string text = describe_limits(
-        limits_of_full_store(resp_of(parts_.tables.deployment),
-                             {memory.limit, logged_quota_, memory.has_cautious_quota}));
+    const std::string text = describe_limits(limits_of_full_store(
+        resp_of(deployment), {memory.limit, logged_quota_, memory.has_cautious_quota}));
     if (std::exchange(logged_limits_, text) != text) log_info(facts_.node, text);
   }
 

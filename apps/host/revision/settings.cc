@@ -13,6 +13,8 @@ namespace {
 
 constexpr auto definition_tables =
     std::to_array<std::string_view>({"groups", "topology", "oracle", "object", "program", "dapp"});
+/// The one key of an [[object]] that can change without a new instance or a step of an apply.
+constexpr const char* object_setting = "memory_quota";
 
 std::string toml_string(const std::string& text) {
   std::string quoted = "\"";
@@ -56,6 +58,16 @@ void set_setting(TomlValue& table, std::string_view key, const std::optional<Tom
   if (!value && entry->value.entries.empty()) table.entries.erase(entry);
 }
 
+/// Calls `use` with each [[object]] of the tree, and with the key of that table's setting.
+void for_each_object(auto& tree, const auto& use) {
+  const auto objects = std::ranges::find(tree.entries, "object", &TomlEntry::key);
+  if (objects == tree.entries.end()) return;
+  for (auto& table : objects->value.items) {
+    if (const TomlEntry* const name = table.find("name"))
+      use(table, "object." + name->value.text + '.' + object_setting);
+  }
+}
+
 }  // namespace
 
 TomlValue tree_of_file(const std::string& text) {
@@ -69,6 +81,10 @@ SettingValues settings_of(const TomlValue& tree) {
     if (table.key == "schema" || std::ranges::count(definition_tables, table.key) > 0) continue;
     add_settings(table.value, table.key, table.key == "principals" ? 2 : 1, values);
   }
+  for_each_object(tree, [&](const TomlValue& table, const std::string& key) {
+    if (const TomlEntry* const entry = table.find(object_setting))
+      values[key] = exact_text_of(entry->value);
+  });
   values.erase(founding_key);
   return values;
 }
@@ -76,13 +92,17 @@ SettingValues settings_of(const TomlValue& tree) {
 TomlValue with_settings(TomlValue tree, const SettingValues& values) {
   const SettingValues present = settings_of(tree);
   for (const std::string& key : differing_settings(present, values)) {
-    if (key == password_setting) continue;
+    if (key == password_setting || key.starts_with("object.")) continue;
     if (key.starts_with("principals.")) {
       const std::string address = key.substr(0, key.rfind('.')) + ".address";
       if (!present.contains(address) || !values.contains(address)) continue;
     }
     set_setting(tree, key, value_of_setting(setting_in(values, key)));
   }
+  for_each_object(tree, [&](TomlValue& table, const std::string& key) {
+    if (setting_in(present, key) != setting_in(values, key))
+      set_setting(table, object_setting, value_of_setting(setting_in(values, key)));
+  });
   return tree;
 }
 
@@ -102,7 +122,10 @@ Result<std::string> with_local_paths(const std::string& text, const std::string&
 }
 
 std::string cluster_definition(const std::string& text) {
-  const TomlValue tree = tree_of_file(text);
+  TomlValue tree = tree_of_file(text);
+  for_each_object(tree, [](TomlValue& table, const std::string& /*key*/) {
+    set_setting(table, object_setting, std::nullopt);
+  });
   std::string definition;
   if (const TomlEntry* principals = tree.find("principals")) {
     for (const TomlEntry& each : principals->value.entries) definition += each.key + ' ';

@@ -1,8 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // Separates the settings of a deployment file from its definitions, which are the names of the
-// nodes, the groups and the instances. A setting's key is "TABLE.KEY", "principals.NODE.KEY" or the
-// name of a list of rules, and its value is TOML.
+// nodes, the groups and the instances. A setting's key is "TABLE.KEY", "principals.NODE.KEY",
+// "object.NAME.memory_quota" or the name of a list of rules, and its value is TOML.
 #pragma once
 
 #include "apps/control/revision/node_settings.h"

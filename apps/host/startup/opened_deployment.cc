@@ -263,7 +263,10 @@ Result<std::shared_ptr<const Tables>> OpenedDeployment::tables_to_inspect() cons
 }
 
 std::string OpenedDeployment::quota_warning(std::span<const PrincipalId> nodes) const {
-  if (resp_of(deployment).memory_quota == 0 || nodes.empty()) return {};
+  const auto has_quota = [&](const ObjectEntry& object) {
+    return configured_quota(deployment, object.name) > 0;
+  };
+  if (std::ranges::none_of(deployment.objects, has_quota) || nodes.empty()) return {};
   const auto made = tables_to_inspect();
   if (!made) return {};  // The caller's own checks report that error.
   for (const PrincipalId node : nodes) {

@@ -37,11 +37,10 @@ HttpAnswer upload_refusal(const UploadAnswer& taken) {
   if (taken.kind != UploadAnswer::Kind::OverQuota) {
     return {.status = 400, .body = "the file does not hold a valid state for this object"};
   }
-  return {
-      .status = 413,
-      .body = fmt::format(
-          "it exceeds the memory quota of {}, and nothing was changed; raise [resp] memory_quota",
-          quantity(taken.have, "byte"))};
+  return {.status = 413,
+          .body = fmt::format(
+              "it exceeds the memory quota of {}, and nothing was changed; raise memory_quota",
+              quantity(taken.have, "byte"))};
 }
 
 /// A partitioned backend has the whole state, and is replacing its keys one by one.

@@ -129,6 +129,8 @@ TEST_F(DeploymentCopyTest, CheckStatesToleranceAndLimitsAndWarnsOfSettings) {
       {paxos, "[[topology]]\nname = 't'\nuse = 'tree'", "D0110", "no [[program]] names it"},
       {paxos, signatures, "D0110", "[[non_repudiation]]"},
       {paxos, "[resp]\nobject = 'kv'\nlogin_timeout = '1s'", "D0110", "`login_timeout`"},
+      {paxos, "memory_quota = '8MiB'\n[resp]\nobject = 'kv'\nmemory_quota = '9MiB'", "D0110",
+       "has a `memory_quota` of its own"},
   };
   for (const Case& each : cases) {
     SCOPED_TRACE(each.backend + '\n' + each.rest);

@@ -52,6 +52,26 @@ TEST(FrontendsTest, ANodeHasThePortsThatItListensOn) {
   EXPECT_EQ(find_frontend(deployment, "memcached")->plugin.config.integer("value_max"), 2'048);
 }
 
+TEST(FrontendsTest, TheQuotaOfAnObjectPrecedesThatOfResp) {
+  const auto quota_of = [](const std::string& object, const std::string& tables) {
+    const std::string text =
+        "schema = 2\ndeployment = { name = 'd', data_dir = 'var' }\n"
+        "principals.r1.address = 'db1:7000'\n[[object]]\nname = 'kv'\ntype = 'kv'\n"
+        "members = 'r1'\nbackend = 'multi_paxos'\nstore = 'memory'\n" +
+        tables;
+    const DeploymentReading reading =
+        read_deployment(SourceText{"test.toml", text}, schemas_for_tests(), {});
+    return configured_quota(reading.deployment.value(), object);
+  };
+  const std::string own = "memory_quota = '1KiB'\n";
+  const std::string port = "[resp]\nobject = 'kv'\nmemory_quota = '2KiB'\n";
+  EXPECT_EQ(quota_of("kv", ""), 0U);
+  EXPECT_EQ(quota_of("kv", own), 1'024U);
+  EXPECT_EQ(quota_of("kv", port), 2'048U);
+  EXPECT_EQ(quota_of("kv#2", own + port), 1'024U);
+  EXPECT_EQ(quota_of("other", own + port), 0U);
+}
+
 TEST(FrontendsTest, EachMistakeGetsOneErrorThatNamesIt) {
   struct Mistake {
     std::string keys;

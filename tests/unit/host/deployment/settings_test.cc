@@ -74,6 +74,17 @@ TEST(SettingsTest, ReplaceAllButTheDefinitions) {
                                       "principals.r1.resp: \"a:2\" -> (not set)"}));
 }
 
+TEST(SettingsTest, TheQuotaOfAnObjectIsASettingAndNoDefinition) {
+  const std::string before = "object = [{ name = 'a', memory_quota = '1MiB' }, { name = 'b' }]";
+  const std::string after = "object = [{ name = 'a' }, { name = 'b', memory_quota = '2MiB' }]";
+  EXPECT_TRUE(defines_same_cluster(before, after));
+  SettingValues values = settings_of(tree_of_file(after));
+  EXPECT_EQ(values, (SettingValues{{"object.b.memory_quota", "\"2MiB\""}}));
+  values["object.absent.memory_quota"] = "\"3MiB\"";
+  EXPECT_EQ(exact_text_of(with_settings(tree_of_file(before), values)),
+            exact_text_of(tree_of_file(after)));
+}
+
 TEST(SettingsTest, AChangedSourceShowsItsLines) {
   EXPECT_EQ(differences_between(DocumentFiles{"", {{"a.ado", "x\ny\nz\n"}}},
                                 DocumentFiles{"", {{"a.ado", "x\nv\nw\nz\n"}}}),
