@@ -17,6 +17,8 @@
 #include "apps/service/object_status.h"
 #include "apps/service/partitions/session_partitions.h"
 #include "core/api/configuration.h"
+#include "core/api/managed_object.h"
+#include "core/api/partitioned_object.h"
 #include "core/api/topology.h"
 #include "core/base/digest.h"
 #include "core/kernel/clock_drift.h"
@@ -33,6 +35,13 @@
 
 namespace parley {
 namespace {
+
+/// Whether the object has a time and a quota that it cannot divide among partitions.
+bool needs_one_log(const Object& object) {
+  const auto* const managed = dynamic_cast<const ManagedObject*>(&object);
+  return managed != nullptr && dynamic_cast<const PartitionedObject*>(&object) == nullptr &&
+         !object.partition(managed->tick_method(1));
+}
 
 const ReplicaReporter* backend_reporter(const Machine& machine) {
   return dynamic_cast<const ReplicaReporter*>(backend_in(&machine));
@@ -297,6 +306,12 @@ class TablesBuilder {
     if (object == nullptr) {
       return Error{ErrorCode::Configuration,
                    user + ": plugin '" + entry.object.name + "' did not create an object"};
+    }
+    if ((promises & PARLEY_GUARANTEE_PARTITIONS) != 0 && needs_one_log(*object)) {
+      return Error{ErrorCode::Configuration,
+                   user + ": type " + entry.object.name +
+                       " needs one log for all of its keys, but backend " + entry.backend.name +
+                       " keeps one register for each key; use a backend such as multi_paxos"};
     }
     const PluginWatch watch{tables_->observer, entry.instance};
     const bool is_successor = entry.predecessor != InstanceId{};
