@@ -153,14 +153,25 @@ bool is_reported(const BackupRequest& request, const Deployment& deployment,
          std::ranges::count(deployment.backup->objects, object) > 0;
 }
 
-/// A reader who has only the backup gets a deployment with an object of type kv for each of its
-/// folders. The files of another type are then checked, and reported as not replayed.
-Result<std::string> stand_in_deployment(const BackupRequest& request) {
+/// The built-in plugin that wrote the object's files. Another plugin may be missing here or need
+/// settings, so kv stands in for it. Its files are then checked, and reported as not replayed.
+std::string stand_in_type(const BackupSelection& selection, const std::string& object) {
+  for (const BackupCluster& cluster : selection.read_clusters(object)) {
+    for (const BackupSeries& series : cluster.series) {
+      const ObjectCode& code = series.origin.code;
+      if (code.is_built_in() && valid_name(code.plugin)) return code.plugin;
+    }
+  }
+  return "kv";
+}
+
+/// A reader who has only the backup gets a deployment with an object for each of its folders.
+Result<std::string> stand_in_deployment(const BackupRequest& request, bool verifies) {
+  const Deployment none;
+  const Result<BackupSelection> selection = BackupSelection::open(request, none);
+  if (!selection) return selection.error();
   std::vector<std::string> objects{request.object.object};
   if (request.object.object.empty()) {
-    const Deployment none;
-    const Result<BackupSelection> selection = BackupSelection::open(request, none);
-    if (!selection) return selection.error();
     for (const FilePath& folder : selection->root().readable_entries())
       objects.push_back(folder.filename());
     if (const Status read = selection->check_reads(); !read) return read.error();
@@ -171,8 +182,9 @@ Result<std::string> stand_in_deployment(const BackupRequest& request) {
       "schema = 1\n[deployment]\nname = 'stand-in'\ndata_dir = '/nonexistent'\n"
       "[principals]\nreader = { address = '127.0.0.1:1' }\n";
   for (const std::string& name : objects) {
-    text += "[[object]]\nname = '" + name +
-            "'\ntype = 'kv'\nmembers = 'reader'\nbackend = 'multi_paxos'\nstore = 'journal'\n";
+    const std::string type = verifies ? stand_in_type(*selection, name) : "kv";
+    text += "[[object]]\nname = '" + name + "'\ntype = '" + type +
+            "'\nmembers = 'reader'\nbackend = 'multi_paxos'\nstore = 'journal'\n";
   }
   return text;
 }
@@ -183,7 +195,7 @@ std::variant<OpenedDeployment, int> open_for_report(const BackupRequest& request
                       .observes = !verifies};
   if (!request.object.deployment.empty() || request.directory.empty())
     return open_applied(request.object.deployment, options);
-  const Result<std::string> text = stand_in_deployment(request);
+  const Result<std::string> text = stand_in_deployment(request, verifies);
   if (!text) return fail(text.error(), options.json);
   options.text = &*text;
   return open_deployment("/nonexistent/parley.toml", options);

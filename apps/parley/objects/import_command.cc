@@ -116,7 +116,13 @@ int require_empty(Served& served) {
                                        [&] { return served.client().download("state"); });
   if (now.status != 200) return served.fail_with(now, "cannot read its state");
   Bytes initial;
-  served.create()->snapshot(initial);
+  const std::unique_ptr<Object> empty = served.create();
+  // The node sends an export, which may differ from a snapshot even for an empty object.
+  if (const auto* const managed = dynamic_cast<const ManagedObject*>(empty.get())) {
+    managed->export_snapshot(initial);
+  } else {
+    empty->snapshot(initial);
+  }
   const NextPart next = [&] { return view_of(now.stream->next_part()); };
   PartReader in{next};
   if (now.stream->size() == initial.size() && equal(in.raw(initial.size()), initial))
@@ -188,7 +194,8 @@ int import_state(Served& served, const Imported& from, bool replace) {
   if (done->status == 400 && has_versions && reached < cluster_version_supported) {
     done->body += fmt::format(
         ", or the data needs cluster version {}, and the object is at version {}; nothing was "
-        "changed. The object of [resp] reaches that version once every member has run with this "
+        "changed. An object that clients use reaches that version once every member has run with "
+        "this "
         "release",
         reached < version_of_exports ? version_of_exports : cluster_version_supported, reached);
   }
