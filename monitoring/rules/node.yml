@@ -55,7 +55,7 @@ groups:
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="store_damaged"}', labels: { cause: "The store is damaged", remedy: "The node's log says what the repair waits for. Export the data before any restart." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="revision_refused"}', labels: { cause: "The revision cannot run", remedy: "Give the node what its log asks for, or cancel the change." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="disk_full"}', labels: { cause: "A disk is full", remedy: "Enlarge the disk, or delete keys or other programs' files. Keep the store's files." } }
-      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="memory_short"}', labels: { cause: "A node is short of memory", remedy: "Wait until the node's snapshot, transfer, export or handover has ended. If this recurs, add memory, or delete keys and lower [resp] memory_quota." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="memory_short"}', labels: { cause: "A node is short of memory", remedy: "Wait until the node's snapshot, transfer, export or handover has ended. If this recurs, add memory, or delete keys and lower memory_quota." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="replicas_differ"}', labels: { cause: "The replicas differ", remedy: "Keep every data directory, and follow docs/operating/comparison.md." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="entries_conflict"}', labels: { cause: "Committed entries contradict a peer's", remedy: "Stop the clients, copy every data directory, and follow \"Conflicting histories\" in docs/operating/recovery.md." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="other_history"}', labels: { cause: "A peer holds another history", remedy: "Two stores exist, and the one that serves may be the wrong one. Delete nothing, and follow \"Two histories\" in docs/operating/histories.md." } }
@@ -64,15 +64,15 @@ groups:
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="certificate_expired"}', labels: { cause: "A certificate has expired", remedy: "Renew the certificate. The node notices the new files by itself." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="certificate_expiring"}', labels: { cause: "A certificate has less than 21 days left", remedy: "Renew the certificate. The node notices the new files by itself." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="certificate_refused"}', labels: { cause: "The new files of a certificate are unusable", remedy: "Correct the files of the certificate. The node's log says what is wrong with them." } }
-      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="quota_full"}', labels: { cause: "Writes are refused at the memory quota", remedy: "Delete keys, or raise [resp] memory_quota." } }
-      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="quota_near"}', labels: { cause: "Over 90 percent of the memory quota is used", remedy: "Delete keys, or raise [resp] memory_quota." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="quota_full"}', labels: { cause: "Writes are refused at the memory quota", remedy: "Raise memory_quota, or delete keys. If the object keeps their history, compact that too." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="quota_near"}', labels: { cause: "Over 90 percent of the memory quota is used", remedy: "Raise memory_quota, or delete keys. If the object keeps their history, compact that too." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="member_missing"}', labels: { cause: "A member is missing", remedy: "Bring the missing member back before you stop another. If it runs, see why it is not ready. Replace it only if its disk is lost. If a change was abandoned, apply the file again. If a domain has lost nodes, replace its other nodes too." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="change_unfinished"}', labels: { cause: "A change is unfinished", remedy: "While the change runs, keep every node running. An automatic renewal needs nothing else. If parley status says that an apply was abandoned, apply a corrected file." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="snapshots_differ"}', labels: { cause: "The snapshots differ", remedy: "Check that the plugin is deterministic; see docs/operating/comparison.md." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="backup_failing"}', labels: { cause: "The backup cannot be written or read back", remedy: "Repair the backup's disk, bucket or credentials; parley status names the cause. The backup then resumes by itself. If a file is lost, parley backup verify shows the times that remain." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="backup_late"}', labels: { cause: "The backup is overdue", remedy: "Check the backup's disk and the node's log." } }
-      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="quota_too_large"}', labels: { cause: "The memory quota exceeds what the node can hold", remedy: "Lower [resp] memory_quota, or add memory." } }
-      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="clients_refused"}', labels: { cause: "New clients are refused", remedy: "Close idle connections, or raise [resp] clients_max and the limit on open files." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="quota_too_large"}', labels: { cause: "The memory quota exceeds what the node can hold", remedy: "Lower memory_quota, or add memory." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="clients_refused"}', labels: { cause: "New clients are refused", remedy: "Close idle connections, or raise clients_max and the limit on open files." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="plugin_not_applied"}', labels: { cause: "A changed plugin awaits an apply", remedy: "Run parley plan and parley apply, or put the running build back into the plugin folder." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="builds_differ"}', labels: { cause: "The builds of a plugin differ", remedy: "Copy one build of the plugin to every host, and run parley apply. If the object has no quorum, first follow the log of a node." } }
       # No node exports these conditions. While all targets are ready, a node that is not scraped may
@@ -378,17 +378,18 @@ groups:
         labels: { severity: warning }
         annotations:
           summary: "the store on {{ $labels.instance }} uses over 90% of its memory quota"
-          description: "Past the quota, writes that grow the store are refused. Delete keys, or raise [resp] memory_quota."
+          description: "Past the quota, writes that grow the store are refused. Raise memory_quota, or delete keys. If the object keeps their history, compact that too."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleymemoryquotanear"
 
       - alert: ParleyMemoryQuotaExceeded
         expr: >-
           max without (condition, effect, exported_instance) (instance:parley_condition:current{condition="quota_full"})
           or increase(parley_kv_oom_total[10m]) > 0
+          or sum without (port, note) (increase(parley_frontend_notes_total{note=~".+_space_exceeded"}[10m])) > 0
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} refuses writes with -OOM"
-          description: "Reads and deletes still work. Delete keys, or raise [resp] memory_quota."
+          summary: "{{ $labels.instance }} refuses writes at the memory quota"
+          description: "Reads and deletes still work. Raise memory_quota, or delete keys. If the object keeps their history, compact that too."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleymemoryquotaexceeded"
 
       # Without a quorum there are too few clocks to compare.

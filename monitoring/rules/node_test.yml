@@ -7,6 +7,17 @@ rule_files:
 evaluation_interval: 15s
 
 tests:
+  - name: a frontend that refuses writes at the quota raises the alert of a full store
+    interval: 1m
+    input_series:
+      - { series: 'parley_frontend_notes_total{job="parley", instance="r1", port="etcd", note="etcd_space_exceeded"}', values: 0 0 3 3 }
+      - { series: 'parley_frontend_notes_total{job="parley", instance="r2", port="etcd", note="etcd_put"}', values: 0 0 3 3 }
+    promql_expr_test:
+      - expr: count without (job, alertstate, severity) (ALERTS{alertname="ParleyMemoryQuotaExceeded"})
+        eval_time: 3m
+        exp_samples:
+          - { labels: '{alertname="ParleyMemoryQuotaExceeded", instance="r1"}', value: 1 }
+
   - name: a healthy node alerts nobody
     interval: 15s
     input_series:

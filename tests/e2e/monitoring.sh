@@ -126,6 +126,12 @@ printf '[[frontend]]\ntype = "sentinel"\ntls_certificate_file = "%s"\ntls_key_fi
   "$tls/certificate.pem" "$tls/key.pem" >>"$scratch/configs/kv.toml"
 gather kv 127.0.0.1:9411 true
 gather kv 127.0.0.1:9411 true --follow
+# Only a frontend plugin has notes.
+sed -e 's|var/kv|var/etcd|; s/type *= "kv"/type = "mvcc"/; /^\[resp\]/,$d' \
+  -e 's/resp = \("[^"]*"\)/listen = { etcd = \1 }/' "$source_dir/configs/kv.toml" \
+  >"$scratch/configs/etcd.toml"
+printf '[[frontend]]\ntype = "etcd"\nobject = "kv"\n' >>"$scratch/configs/etcd.toml"
+gather etcd 127.0.0.1:9411 true
 gather reliable_broadcast 127.0.0.1:9471 true
 gather coordinated_phases 127.0.0.1:9491 true
 check_names

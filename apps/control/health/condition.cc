@@ -96,17 +96,17 @@ constexpr ConditionRule rules_by_kind[] = {
     // condition while it takes no calls, because an abandoned change has moved only some parts.
     {ConditionKind::Frozen, "frozen", ConditionEffect::Degraded,
      "Finish or undo the upgrade as docs/plugins/changing.md describes."},
-    // The certificate of a link or of a Redis port has expired.
+    // The certificate of a link or of a client port has expired.
     {ConditionKind::CertificateExpired, "certificate_expired", ConditionEffect::Degraded,
      "Renew the certificate. The node notices the new files by itself."},
     // Data that cannot be evicted uses over 90 percent of an object's memory quota, and the object
     // has refused writes within the last minute.
     {ConditionKind::QuotaFull, "quota_full", ConditionEffect::Degraded,
-     "Delete keys, or raise [resp] memory_quota."},
-    // A Redis port has reached `clients_max`, has run out of file descriptors, or has refused a
+     "Raise memory_quota, or delete keys. If the object keeps their history, compact that too."},
+    // A client port has reached `clients_max`, has run out of file descriptors, or has refused a
     // connection within the last 10 s.
     {ConditionKind::ClientsRefused, "clients_refused", ConditionEffect::Degraded,
-     "Close idle connections, or raise [resp] clients_max and the limit on open files."},
+     "Close idle connections, or raise clients_max and the limit on open files."},
     // Two running nodes cannot reach each other.
     {ConditionKind::LinkCut, "link_cut", ConditionEffect::Degraded,
      "Check the network, the firewalls and the keys of both nodes."},
@@ -138,7 +138,7 @@ constexpr ConditionRule rules_by_kind[] = {
      "Finish the upgrade, one node at a time."},
     // Data that cannot be evicted uses over 90 percent of an object's memory quota.
     {ConditionKind::QuotaNear, "quota_near", ConditionEffect::Warning,
-     "Delete keys, or raise [resp] memory_quota."},
+     "Raise memory_quota, or delete keys. If the object keeps their history, compact that too."},
     // The snapshots of an object's replicas differ, so their states may differ too.
     {ConditionKind::SnapshotsDiffer, "snapshots_differ", ConditionEffect::Warning,
      "Check that the plugin is deterministic; see docs/operating/comparison.md."},
@@ -161,7 +161,7 @@ constexpr ConditionRule rules_by_kind[] = {
     // The configured memory quota is more than a node can hold beside the data of its other
     // objects. The node may run out of memory before the store refuses writes.
     {ConditionKind::QuotaTooLarge, "quota_too_large", ConditionEffect::Warning,
-     "Lower [resp] memory_quota, or add memory."},
+     "Lower memory_quota, or add memory."},
     // A `.pf` protocol completes its rounds, but for 10 s its values have been truncated or
     // discarded. An idle protocol never has this condition. The nodes stay ready.
     {ConditionKind::ProtocolStalled, "protocol_stalled", ConditionEffect::Degraded,
@@ -178,7 +178,7 @@ constexpr ConditionRule rules_by_kind[] = {
     // `-CLUSTERDOWN` if it lasts. Reads go on. Background work usually holds the memory.
     {ConditionKind::MemoryShort, "memory_short", ConditionEffect::Degraded,
      "Wait until the node's snapshot, transfer, export or handover has ended. If this recurs, add "
-     "memory, or delete keys and lower [resp] memory_quota."},
+     "memory, or delete keys and lower memory_quota."},
 };
 
 }  // namespace

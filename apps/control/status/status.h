@@ -107,6 +107,7 @@ struct Addresses {
   std::string link{};
   std::string redis{};
   std::string http{};
+  std::map<std::string, std::string> frontends{};  ///< The ports of plugins, by name.
 };
 
 /// The cache databases of a store. The counts begin when a replica is loaded.
@@ -158,7 +159,7 @@ struct NodeReport {
   std::string config_hash{};
   std::uint64_t uptime_seconds = 0;
   std::string unready_because{};  ///< Empty: the node is ready.
-  bool serves_clients = false;    ///< It has a Redis port.
+  bool serves_clients = false;    ///< It has a port for clients.
   std::uint64_t clients = 0;
   std::uint64_t memory_resident_bytes = 0;  ///< Of the whole process.
   std::uint64_t memory_limit_bytes = 0;

@@ -105,6 +105,10 @@ dashboard::ClusterStatus StatusReporter::cluster_status(const PrincipalSet& show
         entry.address,
         listen_address(tables.deployment, node, first_redis_port(tables.deployment, node)),
         entry.metrics};
+    for (const NodePort& port : ports_of_node(tables.deployment, node)) {
+      if (port.type == PortType::Plugin)
+        status.nodes.back().addresses.frontends[port.name] = port.address;
+    }
     if (was_removed(environment_.kernel(), control_.health(), node))
       status.removed.push_back(name(node));
   });

@@ -127,7 +127,7 @@ export interface NodeStatus {
   reason: string;
   age_ms: number;
   report: NodeReport | null;
-  addresses: { link: string; redis: string; http: string };
+  addresses: { link: string; redis: string; http: string; frontends: Record<string, string> };
 }
 
 export interface Route {

@@ -9,6 +9,7 @@
 
 #include "apps/parley/monitor/embedded_sources.h"
 #include "apps/parley/monitor/program_panels.h"
+#include "apps/service/call_target.h"
 #include "apps/service/resp_settings.h"
 #include "core/base/digest.h"
 
@@ -26,14 +27,31 @@ std::string grafana_text(const Json& dashboard) {
   return dashboard.dump(2, ' ', false, Json::error_handler_t::replace) + '\n';
 }
 
+/// Only an object with Redis's commands reports its keys and caches.
+bool has_redis_commands(const OpenedDeployment& opened) {
+  const auto tables = opened.tables_to_inspect();
+  return !tables || std::ranges::any_of((*tables)->objects, [](const auto& object) {
+    return resp::CallTarget::of_object(*object).commands() != nullptr;
+  });
+}
+
 /// Prefixes of the metrics that no node of this deployment exports.
-std::vector<std::string> absent_metrics(const Deployment& deployment) {
+std::vector<std::string> absent_metrics(const OpenedDeployment& opened) {
+  const Deployment& deployment = opened.deployment;
   const auto hierarchies = static_cast<std::size_t>(
       std::count_if(deployment.programs.begin(), deployment.programs.end(),
                     [](const ProgramEntry& program) { return !program.topology.empty(); }));
   std::vector<std::string> absent;
   if (resp_of(deployment).object.empty() && resp_of(deployment).serve.empty())
     absent.emplace_back("parley_resp_");
+  const std::vector<FrontendEntry>& frontends = frontends_of(deployment).entries;
+  if (std::ranges::count(frontends, PortType::Plugin, &FrontendEntry::type) == 0) {
+    absent.emplace_back("parley_frontend_");
+  } else if (!has_redis_commands(opened)) {
+    // The bracket spares the queries of the quota, which subtract that metric only if it exists.
+    absent.insert(absent.end(), {"parley_kv_keys", "parley_kv_cache_", "parley_kv_evicted_",
+                                 "(parley_kv_memory_evictable_"});
+  }
   if (hierarchies == 0) absent.emplace_back("parley_properties_");
   if (!deployment.objects.empty()) return absent;
   absent.insert(absent.end(),
@@ -58,8 +76,8 @@ void keep_possible_queries(Json& shipped, const std::vector<std::string>& absent
   shipped["targets"] = std::move(targets);
 }
 
-Dashboard cluster_dashboard(Json grafana, const Deployment& deployment) {
-  const std::vector<std::string> absent = absent_metrics(deployment);
+Dashboard cluster_dashboard(Json grafana, const OpenedDeployment& opened) {
+  const std::vector<std::string> absent = absent_metrics(opened);
   Json kept = Json::array();
   Json heading;  // Of the current row, until one of its panels is kept.
   for (Json& shipped : grafana["panels"]) {
@@ -127,7 +145,7 @@ Dashboard instance_dashboard(Json grafana, const std::string& kind, const std::s
 
 std::vector<Dashboard> dashboards_of(const OpenedDeployment& opened) {
   const Json shipped = Json::parse(shipped_monitoring_file("dashboards/parley.json"));
-  std::vector<Dashboard> dashboards{cluster_dashboard(shipped, opened.deployment)};
+  std::vector<Dashboard> dashboards{cluster_dashboard(shipped, opened)};
   for (const ProgramEntry& program : opened.deployment.programs) {
     dashboards.push_back(
         instance_dashboard(shipped, "program", program.name, program_panels(opened, program)));

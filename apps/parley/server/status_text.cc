@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <array>
 #include <ctime>
+#include <set>
 
 #include "apps/control/status/diagnosis.h"
 #include "apps/control/status/summary.h"
@@ -120,12 +121,29 @@ std::string round_trips_text(std::vector<dashboard::PeerLink> links) {
   return short_list(words);
 }
 
+/// The node's addresses for clients, by the heading of their column.
+std::map<std::string, std::string> client_addresses(const dashboard::Addresses& addresses) {
+  std::map<std::string, std::string> columns;
+  if (!addresses.redis.empty()) columns["REDIS"] = addresses.redis;
+  for (const auto& [name, address] : addresses.frontends) columns["PORT " + name] = address;
+  return columns;
+}
+
 std::string connections_text(const ClusterStatus& status) {
-  std::vector<TextRow> rows{{"NODE", "LINK", "REDIS", "HTTP", "ROUND TRIPS"}};
+  std::set<std::string> ports;
+  for (const NodeStatus& node : status.nodes) {
+    for (const auto& [heading, address] : client_addresses(node.addresses)) ports.insert(heading);
+  }
+  if (ports.empty()) ports.insert("REDIS");
+  std::vector<TextRow> rows{{"NODE", "LINK"}};
+  rows.front().insert(rows.front().end(), ports.begin(), ports.end());
+  rows.front().insert(rows.front().end(), {"HTTP", "ROUND TRIPS"});
   std::vector<TextRow> certificates{{"NODE", "CERTIFICATE", "EXPIRES IN"}};
   for (const NodeStatus& node : status.nodes) {
-    TextRow& row = rows.emplace_back(
-        TextRow{node.name, node.addresses.link, node.addresses.redis, node.addresses.http});
+    TextRow& row = rows.emplace_back(TextRow{node.name, node.addresses.link});
+    std::map<std::string, std::string> addresses = client_addresses(node.addresses);
+    for (const std::string& heading : ports) row.push_back(addresses[heading]);
+    row.push_back(node.addresses.http);
     std::ranges::replace(row, std::string{}, std::string{"-"});
     if (!node.answers() || !node.report) continue;
     row.push_back(round_trips_text(node.report->links));

@@ -41,6 +41,15 @@ type = "kv"
 members = ["n1", "n2", "n3"]
 backend = { use = "own_paxos" }
 store = { use = "journal" }
+[[object]]
+name = "meta"
+type = "mvcc"
+members = ["n1", "n2", "n3"]
+backend = { use = "multi_paxos" }
+store = { use = "journal" }
+[[frontend]]
+type = "etcd"
+object = "meta"
 [[link]]
 between = "* <-> *"
 kind = "tls"
@@ -92,6 +101,7 @@ class PanelsTest : public MonitorTest {
     const std::string& n1 = metrics_.at("n1");
     run_shell("redis-cli -p " + redis_.substr(redis_.find(':') + 1) + " -r 20 INCR counter");
     throw_bytes(redis_, "LPOP counter\r\nQUIT\r\n");
+    http(etcd_, "POST", "/v3/kv/put", R"({"key": "aw=="})");
     http(n1, "POST", "/programs/broadcast/input", "tell(\"x\")");
     const std::string branch = branch_of(http(n1, "POST", "/objects/orders/pull?state=0"));
     http(n1, "POST", "/objects/orders/invoke?branch=" + branch, "INCR orders");
@@ -183,13 +193,15 @@ class PanelsTest : public MonitorTest {
     for (const std::string node : {"n1", "n2", "n3", "n4"}) {
       metrics_[node] = free_address();
       out << node << " = { address = \"" << free_address() << "\", metrics = \"" << metrics_[node]
-          << "\", resp = \"" << (node == "n1" ? redis_ : free_address()) << "\" }\n";
+          << "\", resp = \"" << (node == "n1" ? redis_ : free_address()) << '"'
+          << (node == "n1" ? ", listen.etcd = \"" + etcd_ + '"' : "") << " }\n";
     }
     out << instances;
   }
 
   std::map<std::string, std::string> metrics_;
   std::string redis_ = free_address();
+  std::string etcd_ = free_address();
   std::map<std::string, Process> nodes_;
   std::string prometheus_;
 };
@@ -208,8 +220,9 @@ TEST_F(PanelsTest, EveryPanelHasDataUnderLoad) {
     generated.insert(entry.path().stem().string());
     ASSERT_NO_FATAL_FAILURE(expect_data_in_every_panel(entry.path().string()));
   }
-  EXPECT_THAT(generated, testing::ElementsAre("backend-kv", "backend-oracle", "backend-orders",
-                                              "parley", "program-broadcast", "program-cleanup"));
+  EXPECT_THAT(generated,
+              testing::ElementsAre("backend-kv", "backend-meta", "backend-oracle", "backend-orders",
+                                   "parley", "program-broadcast", "program-cleanup"));
   ASSERT_NO_FATAL_FAILURE(
       expect_data_in_every_panel(source_root() + "/monitoring/dashboards/parley.json"));
 

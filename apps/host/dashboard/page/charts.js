@@ -4,7 +4,7 @@
 // answer is dashed, and ends where its last report did.
 import { byId, element, seriesVariable, themeColor } from './elements.js';
 import { absent, count, latency } from './format.js';
-import { freshReport, servesClients } from './nodes.js';
+import { freshReport, servesClients, servesOnlyFrontends } from './nodes.js';
 
 /** @import { Chart, ChartOptions } from 'chart.js' */
 /** @import { ClusterStatus, LoadSeries, NodeStatus } from '../status' */
@@ -29,6 +29,18 @@ const diskSync = {
   title: 'Disk sync', caption: 'Time to write and sync one batch, 99th percentile',
   column: 'sync_p99_us', isLatency: true,
 };
+/** @type {Quantity} */
+const stepLatency = {
+  title: 'Latency', caption: 'Time to process an input, sampled once in 64',
+  column: 'step_p99_us', isLatency: true,
+};
+/** @type {Quantity[]} */
+const frontendQuantities = [
+  { title: 'Throughput', caption: 'Calls of the frontends per second; requests can share a call',
+    column: 'commands_per_second', isLatency: false },
+  stepLatency,
+  diskSync,
+];
 /** @type {Quantity[]} */
 const clientQuantities = [
   { title: 'Throughput', caption: 'Redis commands per second',
@@ -41,8 +53,7 @@ const clientQuantities = [
 const protocolQuantities = [
   { title: 'Throughput', caption: 'Protocol messages received per second',
     column: 'messages_per_second', isLatency: false },
-  { title: 'Latency', caption: 'Time to process an input, sampled once in 64',
-    column: 'step_p99_us', isLatency: true },
+  stepLatency,
   diskSync,
 ];
 
@@ -145,7 +156,8 @@ export function drawCharts(status) {
       'The charts are missing, because this node was built without Chart.js (libjs-chart.js).'));
     return;
   }
-  const quantities = servesClients(status) ? clientQuantities : protocolQuantities;
+  const ofClients = servesOnlyFrontends(status) ? frontendQuantities : clientQuantities;
+  const quantities = servesClients(status) ? ofClients : protocolQuantities;
   if (!quantities.every((quantity) => panels.has(quantity))) {
     for (const { chart } of panels.values()) chart.destroy();
     panels.clear();

@@ -7,7 +7,7 @@ import { eventsTable, pluginsTable, routesTable } from './details.js';
 import { advice, byId, element, show } from './elements.js';
 import { duration } from './format.js';
 import { instanceCard } from './instances.js';
-import { nodesTable, servesClients } from './nodes.js';
+import { nodesTable, servesClients, servesOnlyFrontends } from './nodes.js';
 import { frequentNames, linksTable } from './traffic.js';
 
 /** @import { ClusterStatus, Diagnosis } from '../status' */
@@ -96,7 +96,7 @@ function draw() {
     ...status.diagnoses.filter(({ effect }) => effect === 'warning').map(warningBanner));
   show('nodes', nodesTable(status));
   show('instances', ...status.instances.map((instance) => instanceCard(status, instance)));
-  byId('traffic').hidden = !servesClients(status);
+  byId('traffic').hidden = !servesClients(status) || servesOnlyFrontends(status);
   show('commands', frequentNames(status, 'commands'));
   show('errors', frequentNames(status, 'errors'));
   show('links', linksTable(status));

@@ -23,6 +23,22 @@ export function servesClients(status) {
   return status.nodes.some((node) => node.report?.serves_clients);
 }
 
+/**
+ * The names of the ports that plugins serve.
+ * @param {ClusterStatus} status
+ */
+export function frontendNames({ nodes }) {
+  return [...new Set(nodes.flatMap((node) => Object.keys(node.addresses.frontends)))];
+}
+
+/**
+ * A node counts the calls of a frontend, but knows neither the names nor the latency of requests.
+ * @param {ClusterStatus} status
+ */
+export function servesOnlyFrontends(status) {
+  return frontendNames(status).length > 0 && status.nodes.every((node) => !node.addresses.redis);
+}
+
 /** @param {ClusterStatus} status @param {NodeStatus} node @param {InstanceView} view */
 function role(status, node, view) {
   const leads = status.instances.some(
@@ -58,14 +74,16 @@ function figureColumns(status) {
   /** @type {ReturnType<typeof figureColumns>} */
   const load = servesClients(status) ? [
     { title: 'Clients', numeric: true, cell: (report) => count(report.clients) },
-    { title: 'Commands/s', numeric: true,
+    { title: servesOnlyFrontends(status) ? 'Calls/s' : 'Commands/s', numeric: true,
       cell: (report) => figure(report.load.commands_per_second.at(-1), count) },
-    { title: 'Median latency', numeric: true,
-      cell: (report) => figure(report.load.command_p50_us.at(-1) || null, latency) },
   ] : [
     { title: 'Messages/s', numeric: true,
       cell: (report) => figure(report.load.messages_per_second.at(-1), count) },
   ];
+  if (servesClients(status) && !servesOnlyFrontends(status)) {
+    load.push({ title: 'Median latency', numeric: true,
+      cell: (report) => figure(report.load.command_p50_us.at(-1) || null, latency) });
+  }
   /** @type {ReturnType<typeof figureColumns>} */
   const replication = status.instances.some((instance) => instance.kind === 'object') ? [
     { title: 'Lag (entries)', numeric: true, cell: (_, node) => figure(lag(status, node), count) },

@@ -3,7 +3,7 @@
 // The addresses, links and certificates of the nodes, and what their clients send.
 import { badge, countBars, element, muted, table, tableRow } from './elements.js';
 import { absent, duration, latency } from './format.js';
-import { freshReport } from './nodes.js';
+import { freshReport, frontendNames, servesOnlyFrontends } from './nodes.js';
 
 /** @import { ClusterStatus } from '../status' */
 
@@ -15,19 +15,23 @@ function badgeRow(badges) {
 }
 
 /** @param {ClusterStatus} status */
-export function linksTable({ nodes }) {
-  const columns = ['Node', 'Link', 'Redis', 'HTTP', 'Round trips', 'Certificates expire in']
+export function linksTable(status) {
+  const showsRedis = !servesOnlyFrontends(status);
+  const ports = frontendNames(status);
+  const columns = ['Node', 'Link', ...showsRedis ? ['Redis'] : [],
+    ...ports.map((name) => `Port ${name}`), 'HTTP', 'Round trips', 'Certificates expire in']
     .map((title) => ({ title }));
-  return table(columns, nodes.map((node) => {
+  return table(columns, status.nodes.map((node) => {
     const report = freshReport(node);
-    const { link, redis, http } = node.addresses;
+    const { link, redis, http, frontends } = node.addresses;
+    const ofClients = [...showsRedis ? [redis] : [], ...ports.map((name) => frontends[name])];
     const trips = (report?.links ?? []).map(({ peer, answers, round_trip_us: time }) => (answers
       ? badge('plain', `${peer}: ${latency(time)}`) : badge('bad', `${peer}: no answer`)));
     const certificates = Object.entries(report?.certificate_seconds_left ?? {}).map(
       ([use, left]) => (left > 0
         ? badge('plain', `${use}: ${duration(left)}`) : badge('bad', `${use}: expired`)));
     return tableRow(columns, [element('span', 'node-name', node.name),
-      ...[link, redis, http].map((address) => address || muted(absent)),
+      ...[link, ...ofClients, http].map((address) => address || muted(absent)),
       badgeRow(trips), badgeRow(certificates)]);
   }));
 }
