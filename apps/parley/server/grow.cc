@@ -207,6 +207,20 @@ class GrowCommand {
     return std::ranges::count(plan_.added, name, &StarterNode::name) > 0;
   }
 
+  /// No password protects the port of a plugin, so only the operator may open it to the network.
+  static void print_if_local(const Deployment& deployment, const FrontendEntry& entry) {
+    const FrontendSettings::Addresses& ports = frontends_of(deployment).listen;
+    if (entry.type != PortType::Plugin || !ports.contains(entry.name)) return;
+    const auto is_local = [](const auto& each) {
+      return is_unix_address(each.second) || has_loopback_host(each.second);
+    };
+    if (!std::ranges::all_of(ports.at(entry.name), is_local)) return;
+    fmt::print(
+        "  The port {} takes only clients on each node's own host. To open it, give it a\n"
+        "  tls_client_ca_file, and change its addresses in `listen`.\n",
+        entry.name);
+  }
+
   void print_summary(const Deployment& deployment) const {
     fmt::print("Edited {}, and wrote the keys and bundles. Once the file is applied:\n\n",
                file_.string());
@@ -217,6 +231,8 @@ class GrowCommand {
     if (!plan_.leaves_loopback) return;
     for (const StarterNode& node : plan_.earlier)
       fmt::print("  {} is at {}, and listens on all interfaces.\n", node.name, node.host);
+    for (const FrontendEntry& entry : frontends_of(deployment).entries)
+      print_if_local(deployment, entry);
     if (plan_.adds_password) {
       fmt::print("  New connections of clients need the password in {}.\n",
                  (folder_ / starter_password_file).string());

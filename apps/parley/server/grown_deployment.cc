@@ -233,8 +233,13 @@ Result<GrownDeployment> plan_grown_deployment(const std::string& text, const Dep
                                               const std::vector<std::string>& hosts) {
   if (deployment.objects.empty())
     return Error{ErrorCode::Configuration, "expected a deployment with an [[object]], found none"};
-  const auto served =
+  auto served =
       std::ranges::find(deployment.objects, resp_of(deployment).object, &ObjectEntry::name);
+  if (served == deployment.objects.end()) {
+    served = std::ranges::find_if(deployment.objects, [&](const ObjectEntry& each) {
+      return is_served_store(deployment, each.name);
+    });
+  }
   const ObjectEntry& object =
       served == deployment.objects.end() ? deployment.objects.front() : *served;
   return GrowthPlanner{text, deployment, object}.run(hosts);

@@ -45,10 +45,11 @@ Result<std::vector<std::filesystem::path>> unused_paths(const std::filesystem::p
   return paths;
 }
 
-Status write_starter_files(const std::filesystem::path& directory, const StarterDeployment& plan) {
+Status write_starter_files(const InitOptions& options, const StarterDeployment& plan) {
+  const std::filesystem::path directory{options.directory};
   const std::filesystem::path plugins = directory / starter_plugin_directory;
   if (Status made = make_directory_durably(plugins); !made) return made;
-  if (!plan.local) {
+  if (!plan.local && !options.starter.serves_etcd()) {
     if (Status written = write_new_password(directory / starter_password_file); !written)
       return written;
   }
@@ -57,7 +58,7 @@ Status write_starter_files(const std::filesystem::path& directory, const Starter
 
 int write_starter(const InitOptions& options, const StarterDeployment& plan) {
   const std::filesystem::path directory{options.directory};
-  if (Status written = write_starter_files(directory, plan); !written) return fail(written.error());
+  if (Status written = write_starter_files(options, plan); !written) return fail(written.error());
   const std::filesystem::path file = directory / starter_file;
   const auto opening = open_deployment(
       file, {.directories = {options.directories.begin(), options.directories.end()}});
@@ -73,6 +74,19 @@ int write_starter(const InitOptions& options, const StarterDeployment& plan) {
   return exit_code::ok;
 }
 
+std::string first_write_command(const InitOptions& options, const StarterDeployment& plan) {
+  if (!options.starter.serves_etcd()) {
+    const auto password = std::filesystem::path{options.directory} / starter_password_file;
+    return redis_cli_command(plan.nodes.front(), plan.local ? "" : password) +
+           " SET greeting hello";
+  }
+  std::vector<std::string> addresses;
+  addresses.reserve(plan.nodes.size());
+  for (const StarterNode& node : plan.nodes)
+    addresses.push_back(fmt::format("{}:{}", node.host, node.etcd_port));
+  return etcdctl_command(addresses, {}) + " put greeting hello";
+}
+
 void print_next_steps(const InitOptions& options, const StarterDeployment& plan) {
   const std::filesystem::path directory{options.directory};
   const std::string file = (directory / starter_file).string();
@@ -82,18 +96,25 @@ void print_next_steps(const InitOptions& options, const StarterDeployment& plan)
     fmt::print("The store has no password, because it listens only on loopback addresses.\n");
     fmt::print("\nStart all nodes:\n\n  parley run {}\n", shell_word(file));
   } else {
+    if (options.starter.serves_etcd()) {
+      fmt::print(
+          "\nThe etcd port has no password, so whoever reaches it can read and change all keys.\n"
+          "To demand client certificates, set the three TLS keys at the end of the file, as\n"
+          "docs/guide/etcd.md describes. Then write the bundles again:\n\n"
+          "  parley keys bundle {}\n",
+          shell_word(file));
+    }
     fmt::print("\nInstall the parley package on each host. Then copy, unpack and start:\n");
     print_start_steps(directory, plan.nodes, starter_file);
   }
   const StarterNode& first = plan.nodes.front();
-  const bool needs_founding = !plan.local && options.starter.schema == 2;
+  const bool needs_founding = !plan.local && options.starter.file_schema() == 2;
   if (needs_founding) {
     fmt::print("\nOnce all nodes run, found the store on one host:\n\n  {}\n",
                command_at(first, "sudo parley apply --found"));
   }
-  fmt::print("\n{} try the store:\n\n  {} SET greeting hello\n",
-             needs_founding ? "Then" : "Once all nodes run,",
-             redis_cli_command(first, plan.local ? "" : directory / starter_password_file));
+  fmt::print("\n{} try the store:\n\n  {}\n", needs_founding ? "Then" : "Once all nodes run,",
+             first_write_command(options, plan));
   fmt::print("\nThe dashboard will be at http://{}:{}/dashboard\n", first.host, first.metrics_port);
   if (plan.nodes.size() > 1) {
     fmt::print("\nKeep {} private and back it up. You need it to add nodes{}.\n",
@@ -103,7 +124,7 @@ void print_next_steps(const InitOptions& options, const StarterDeployment& plan)
   if (plan.nodes.size() < 3) {
     fmt::print(stderr, "warning: with fewer than three nodes, the store stops if one fails\n");
   }
-  recommend_schema(options.starter.schema);
+  recommend_schema(options.starter);
 }
 
 int initialize(const InitOptions& options) {
@@ -150,7 +171,11 @@ void add_init(CLI::App& app, Action& action) {
   };
   add_port("--port", starter.port, "Port for links between nodes");
   add_port("--metrics-port", starter.metrics_port, "HTTP port");
-  add_port("--redis-port", starter.redis_port, "Redis port");
+  verb->add_option("--client-port,--redis-port", starter.client_port,
+                   "Port for clients (default: 6379, or 2379 for etcd)")
+      ->check(CLI::Range(1, 65'535));
+  verb->add_option("--api", starter.api, starter_api_help)
+      ->check(CLI::IsMember({"redis", starter_etcd}));
   verb->add_option("--schema", starter.schema, starter_schema_help)->check(CLI::Range(1, 2));
   verb->add_option("--mode", starter.mode, starter_mode_help)
       ->check(CLI::IsMember({"standalone", "cluster"}));

@@ -62,7 +62,7 @@ class PortFinder {
   std::vector<int> listeners_;
 };
 
-/// Only the first Redis port must be the wanted one, because clients would reach another server.
+/// Only the first client port must be the wanted one, because clients would reach another server.
 Result<StarterDeployment> plan_local_nodes(const StarterOptions& options, unsigned replicas,
                                            bool has_gateway) {
   constexpr unsigned tried_ports = 200;
@@ -76,7 +76,8 @@ Result<StarterDeployment> plan_local_nodes(const StarterOptions& options, unsign
   unsigned count = 1;
   for (StarterNode& node : plan.nodes) {
     if (!found || node.is_gateway != has_gateway) continue;
-    found = ports.find(options.redis_port, std::exchange(count, tried_ports), node.redis_port);
+    found = ports.find(options.first_client_port(), std::exchange(count, tried_ports),
+                       node.client_port(options));
   }
   for (StarterNode& node : plan.nodes) {
     if (found) found = ports.find(options.port, tried_ports, node.port);
@@ -120,18 +121,25 @@ Result<OpenedDeployment> open_local_store(const std::filesystem::path& file,
   return Error{ErrorCode::Configuration, problems.substr(0, problems.find_last_not_of('\n') + 1)};
 }
 
-Result<std::string> valid_local_toml(const std::filesystem::path& file,
-                                     const LocalStoreOptions& wanted, bool has_gateway) {
+StarterOptions starter_options_of(const LocalStoreOptions& wanted) {
   StarterOptions options;
+  if (!wanted.api.empty()) options.api = wanted.api;
   options.data_dir = local_data_directory;
   options.key_directory = options.data_dir + "/keys";
   options.plugin_directory = local_plugin_directory;
   options.no_tls = true;
-  options.redis_port = wanted.redis_port.value_or(options.redis_port);
-  if (options.redis_port == 0) options.port = options.metrics_port = 0;
+  options.client_port = wanted.client_port;
+  if (options.first_client_port() == 0) options.port = options.metrics_port = 0;
   if (!wanted.backend.empty()) options.backend = backend_as_written(wanted.backend);
   options.schema = wanted.schema;
   options.mode = wanted.mode;
+  return options;
+}
+
+Result<std::string> valid_local_toml(const std::filesystem::path& file,
+                                     const LocalStoreOptions& wanted, bool has_gateway) {
+  const StarterOptions options = starter_options_of(wanted);
+  if (Status fits = check_api_options(options); !fits) return fits.error();
   const unsigned replicas = wanted.replicas.value_or(has_gateway ? byzantine_replicas_min : 1);
   if (has_gateway && replicas < byzantine_replicas_min) {
     return Error{ErrorCode::Configuration,
@@ -186,11 +194,17 @@ const char* differing_option(const std::filesystem::path& file, const Deployment
     return object.membership.members.size() == wanted.replicas;
   };
   if (wanted.replicas && std::ranges::none_of(deployment.objects, has_replicas)) return "--nodes";
-  const unsigned port = wanted.redis_port.value_or(0);
-  const auto has_port = [&](const PrincipalEntry& node) {
-    return node.resp.ends_with(':' + std::to_string(port));
-  };
-  if (port != 0 && std::ranges::none_of(deployment.principals, has_port)) return "--port";
+  bool has_api = wanted.api.empty();
+  bool has_port = wanted.client_port.value_or(0) == 0;
+  for (PrincipalId node{0}; node.value < deployment.principals.size(); ++node.value) {
+    for (const NodePort& port : ports_of_node(deployment, node)) {
+      const bool is_redis = port.type == PortType::Redis;
+      has_api = has_api || wanted.api == (is_redis ? "redis" : port.entry->plugin.name);
+      has_port = has_port || port.address.ends_with(fmt::format(":{}", *wanted.client_port));
+    }
+  }
+  if (!has_api) return "--api";
+  if (!has_port) return "--port";
   if (!wanted.mode.empty() && resp_of(deployment).is_standalone != (wanted.mode == "standalone"))
     return "--mode";
   const Result<std::string> text = read_text_file(file, limits::toml_size_max);
@@ -273,7 +287,7 @@ Status prepare_local_store(const std::filesystem::path& file, const LocalStoreOp
   std::error_code ignored;
   if (!std::filesystem::exists(std::filesystem::symlink_status(file, ignored))) {
     if (Status created = create_local_store(file, options); !created) return created;
-    recommend_schema(options.schema);
+    recommend_schema(starter_options_of(options));
   }
   const Result<OpenedDeployment> opened = open_local_store(file, nullptr);
   if (!opened) return opened.error();

@@ -16,8 +16,9 @@ namespace parley {
 /// What is not set has its default in a new store, and stays as it is in an existing one.
 struct LocalStoreOptions {
   std::optional<unsigned> replicas;
-  std::optional<unsigned> redis_port;  ///< With 0, the system chooses all ports.
-  std::string backend;                 ///< The name of a plugin, or a .mommie file.
+  std::string api;
+  std::optional<unsigned> client_port;  ///< With 0, the system chooses all ports.
+  std::string backend;                  ///< The name of a plugin, or a .mommie file.
   std::optional<int> schema;
   std::string mode;  ///< The key of [resp].
 };

@@ -67,6 +67,10 @@ class StoreSupervisor {
     return found == deployment_.principals.end() ? nullptr : &*found;
   }
 
+  PrincipalId id_of(const PrincipalEntry& entry) const {
+    return PrincipalId{static_cast<std::uint32_t>(&entry - deployment_.principals.data())};
+  }
+
   /// By number, because the name of a removed node can be used again.
   Result<std::map<std::size_t, std::string>> current_nodes() const {
     // A node that has lost its revision fetches it, or reports why it cannot.
@@ -114,8 +118,8 @@ class StoreSupervisor {
     for (const auto& [child, node] : processes_.running()) {
       const PrincipalEntry* const entry = entry_of(node);
       if (entry == nullptr) continue;
-      const PrincipalId id{static_cast<std::uint32_t>(entry - deployment_.principals.data())};
-      const Result<int> socket = connect_admin_socket(admin_socket_path(deployment_, id));
+      const Result<int> socket =
+          connect_admin_socket(admin_socket_path(deployment_, id_of(*entry)));
       if (!socket) return node + ": it is starting";
       const auto answer = ask_http_over(*socket, node, {.method = "GET", .path = "/readyz"}, 1s);
       if (!answer) return answer.error().message;
@@ -141,7 +145,21 @@ class StoreSupervisor {
     return exit_code::ok;
   }
 
+  /// The node's first port that the frontend etcd serves.
+  std::optional<NodePort> etcd_port_of(const PrincipalEntry& entry) const {
+    for (NodePort& port : ports_of_node(deployment_, id_of(entry))) {
+      if (port.type != PortType::Plugin || port.entry->plugin.name != starter_etcd ||
+          is_unix_address(port.address))
+        continue;
+      port.address = reachable_address(entry, port.address);
+      return port;
+    }
+    return std::nullopt;
+  }
+
   void print_welcome() const {
+    std::vector<std::string> etcd;
+    PortTlsFiles etcd_tls;
     std::string redis;
     std::string http;
     std::string nodes;
@@ -149,10 +167,17 @@ class StoreSupervisor {
       const PrincipalEntry* const entry = entry_of(node);
       const std::string port =
           entry == nullptr || entry->resp.empty() ? "" : reachable_address(*entry, entry->resp);
-      nodes += fmt::format("  {:<10} process {}{}\n", node, child,
+      nodes += fmt::format("  {:<10} process {}{}", node, child,
                            port.empty() ? "" : ", redis://" + port);
+      if (const auto own = entry == nullptr ? std::nullopt : etcd_port_of(*entry)) {
+        etcd.push_back(own->address);
+        etcd_tls = own->tls;
+        nodes += ", etcd at " + own->address;
+      }
+      nodes += '\n';
       if (entry == nullptr || !redis.empty()) continue;
       redis = port;
+      if (redis.empty() && etcd.size() > 1) continue;
       http = entry->metrics.empty() ? "" : reachable_address(*entry, entry->metrics);
     }
     fmt::print("\nParley is ready, with {}.\n\n", quantity(processes_.running().size(), "node"));
@@ -163,6 +188,7 @@ class StoreSupervisor {
                  password.empty() ? "" : "REDISCLI_AUTH=$(cat " + shell_word(password) + ") ",
                  host == "127.0.0.1" ? "" : " -h " + host, redis.substr(colon + 1));
     }
+    if (!etcd.empty()) fmt::print("  Connect    {}\n", etcdctl_command(etcd, etcd_tls));
     if (!http.empty()) fmt::print("  Dashboard  http://{}/\n", http);
     fmt::print(
         "  Health     parley status{0}\n  Data       {1}\n{2}\n"
@@ -207,23 +233,25 @@ int start_store(const StartOptions& options) {
 
 void add_start(CLI::App& app, Action& action) {
   CLI::App* verb =
-      app.add_subcommand("start", "Run a durable store for Redis clients on this machine");
+      app.add_subcommand("start", "Run a durable store for Redis or etcd clients on this machine");
   verb->footer(
       "Examples:\n  parley start --schema 2\n  parley start --schema 2 --nodes 3 --backend "
-      "chain\n\n"
+      "chain\n  parley start --api etcd --nodes 3\n\n"
       "The first start writes parley.toml, parley-data and parley-plugins, and later ones\n"
       "continue with them. Each node is a process. Nodes that `parley apply` adds start too.\n"
       "`parley grow` takes the store to more machines, and `parley init` begins with several.");
   const auto options = std::make_shared<StartOptions>();
   verb->add_option("folder", options->folder,
                    "Folder of the store (default: the current one), or an existing .toml file");
+  verb->add_option("--api", options->store.api, starter_api_help)
+      ->check(CLI::IsMember({"redis", starter_etcd}));
   verb->add_option("--nodes", options->store.replicas,
                    "Number of replicas (default: 1, or 4 with a Byzantine backend)")
       ->check(CLI::Range(1, 16));
   verb->add_option("--backend", options->store.backend,
                    "Consensus plugin, or a .mommie file (default: multi_paxos)");
-  verb->add_option("-p,--port,--redis-port", options->store.redis_port,
-                   "First Redis port, or 0 for any free ports (default: 6379)")
+  verb->add_option("-p,--port,--redis-port", options->store.client_port,
+                   "First client port, or 0 for any free ports (default: 6379, or 2379 for etcd)")
       ->check(CLI::Range(0, 65'535));
   verb->add_option("--schema", options->store.schema, starter_schema_help)->check(CLI::Range(1, 2));
   verb->add_option("--mode", options->store.mode, starter_mode_help)

@@ -19,7 +19,7 @@ constexpr unsigned starter_port_max = 65'535;
 constexpr const char* starter_group = "replicas";
 
 constexpr const char* starter_text =
-    R"(# A replicated key-value store for Redis clients.
+    R"(# A replicated key-value store for {api} clients.
 # Every node uses this file, with its own directories. Relative paths start at the file's folder.
 # Check a change with `parley config check`, and list all settings with `parley config show`.
 schema = {schema}
@@ -29,7 +29,7 @@ name = "{name}"
 data_dir = {data_dir}
 {founding}
 # `address` is where the other nodes reach a node, and `listen` is what the node binds if that
-# differs. `metrics` is the HTTP port for monitoring, and `resp` is the Redis port.
+# differs. `metrics` is the HTTP port for monitoring, and {client_key} is the {api} port.
 # `parley grow` adds nodes here and to `{group}`, and `parley apply` adds them to the cluster.
 [principals]
 {principals}
@@ -57,17 +57,38 @@ mechanisms = ["ghash_aes", "hmac_sha256"]
 {signatures}
 # The backend is the consensus protocol. `parley plugins list` shows the choices.
 [[object]]
-name = "kv"
-type = "kv"
-members = "{group}"
+{object}members = "{group}"
 {clients}backend = {{ {backend} }}
 store = {{ use = "journal" }}
+{port})";
 
+constexpr const char* starter_redis_object = R"(name = "kv"
+type = "kv"
+)";
+constexpr const char* starter_redis_port = R"(
 [resp]
 object = "kv"
 {clients_see}{password}# Client traffic is not encrypted unless you set these:
 # tls_certificate_file = "redis-certificate.pem"
 # tls_key_file = "redis-key.pem"
+)";
+
+constexpr const char* starter_etcd_object = R"(name = "meta"
+# Old versions of keys take memory until they are compacted, which Kubernetes does by itself.
+# For other clients, such as Patroni, set `keep_history` to a duration such as "1h".
+type = { use = "mvcc", keep_history = "0s" }
+)";
+constexpr const char* starter_etcd_port =
+    R"(# Unless you set a quota, the members derive one from their memory.
+# memory_quota = "2GiB"
+
+[[frontend]]
+type = "etcd"
+object = "meta"
+# Whoever reaches the port can read and change all keys, unless you set these three:
+# tls_certificate_file = "etcd-certificate.pem"
+# tls_key_file = "etcd-key.pem"
+# tls_client_ca_file = "etcd-clients-ca.pem"
 )";
 
 /// Schema 2 has these values as its defaults, or better ones.
@@ -123,16 +144,32 @@ Status assign_ports(StarterDeployment& plan, const StarterOptions& options) {
     const unsigned offset = nodes_on[machine]++;
     node.port = options.port + offset;
     node.metrics_port = options.metrics_port + offset;
-    node.redis_port = options.redis_port + offset;
-    for (const unsigned port : {node.port, node.metrics_port, node.redis_port}) {
+    node.client_port(options) = options.first_client_port() + offset;
+    for (const unsigned port : {node.port, node.metrics_port, node.client_port(options)}) {
       if (port <= starter_port_max && ports_on[machine].insert(port).second) continue;
-      return Error{
-          ErrorCode::Configuration,
-          fmt::format("port {} on {} is {}; change --port, --metrics-port or --redis-port", port,
-                      node.host, port > starter_port_max ? "out of range" : "needed twice")};
+      return Error{ErrorCode::Configuration,
+                   fmt::format("port {} on {} is {}; change --port, --metrics-port or {}", port,
+                               node.host, port > starter_port_max ? "out of range" : "needed twice",
+                               options.serves_etcd() ? "--client-port" : "--redis-port")};
     }
   }
   return {};
+}
+
+std::string bound_host(const StarterNode& node, bool local) {
+  if (local) return node.host;
+  return node.host.starts_with('[') ? "[::]" : "0.0.0.0";
+}
+
+std::string redis_table(const StarterDeployment& plan, const StarterOptions& options) {
+  const bool is_first_schema = options.file_schema() == 1;
+  const std::string mode = options.mode.empty() && is_first_schema ? "cluster" : options.mode;
+  const std::string clients_see = (is_first_schema ? starter_outage : "") +
+                                  (mode.empty() ? "" : fmt::format(starter_mode, mode));
+  const std::string password =
+      plan.local ? "" : fmt::format("auth_file = \"{}\"\n", starter_password_file);
+  return fmt::format(starter_redis_port, fmt::arg("clients_see", clients_see),
+                     fmt::arg("password", password));
 }
 
 }  // namespace
@@ -160,22 +197,32 @@ Result<StarterNode> parse_starter_host(const std::string& word, std::size_t numb
 
 std::vector<std::pair<std::string, std::string>> starter_addresses(const StarterNode& node,
                                                                    bool local) {
-  const std::string any = node.host.starts_with('[') ? "[::]" : "0.0.0.0";
+  const std::string bound = bound_host(node, local);
   std::vector<std::pair<std::string, std::string>> addresses;
   const auto add = [&](const char* key, const std::string& host, unsigned port) {
     if (port != 0) addresses.emplace_back(key, fmt::format("{}:{}", host, port));
   };
   add("address", node.host, node.port);
-  if (!local) add("listen", any, node.port);
-  add("metrics", local ? node.host : any, node.metrics_port);
-  add("resp", local ? node.host : any, node.redis_port);
+  if (!local) add("listen", bound, node.port);
+  add("metrics", bound, node.metrics_port);
+  add("resp", bound, node.redis_port);
   return addresses;
 }
 
 std::string starter_principal(const StarterNode& node, bool local) {
   std::string keys;
-  for (const auto& [key, address] : starter_addresses(node, local))
-    keys += fmt::format(R"({}{} = "{}")", keys.empty() ? "" : ", ", key, address);
+  std::string link;
+  for (const auto& [key, address] : starter_addresses(node, local)) {
+    if (key == "listen" && node.etcd_port != 0) {
+      link = fmt::format(R"({} = "{}", )", link_port_name, address);
+    } else {
+      keys += fmt::format(R"({}{} = "{}")", keys.empty() ? "" : ", ", key, address);
+    }
+  }
+  if (node.etcd_port != 0) {
+    keys += fmt::format(R"(, listen = {{ {}{} = "{}:{}" }})", link, starter_etcd,
+                        bound_host(node, local), node.etcd_port);
+  }
   return "{ " + keys + " }";
 }
 
@@ -195,15 +242,14 @@ std::string starter_toml(const StarterDeployment& plan, const StarterOptions& op
   // A JSON string is also a TOML string.
   const std::string data_dir =
       json_quoted(options.data_dir.empty() ? default_data_dir : options.data_dir);
-  const std::string password =
-      plan.local ? "" : fmt::format("auth_file = \"{}\"\n", starter_password_file);
-  const bool is_first_schema = options.schema.value_or(1) == 1;
+  const bool is_first_schema = options.file_schema() == 1;
   const auto unless_default = [&](const char* lines) { return is_first_schema ? lines : ""; };
-  const std::string mode = options.mode.empty() && is_first_schema ? "cluster" : options.mode;
-  const std::string clients_see =
-      unless_default(starter_outage) + (mode.empty() ? "" : fmt::format(starter_mode, mode));
+  const bool is_etcd = options.serves_etcd();
   return fmt::format(
-      starter_text, fmt::arg("schema", options.schema.value_or(1)),
+      starter_text, fmt::arg("schema", options.file_schema()),
+      fmt::arg("api", is_etcd ? starter_etcd : "Redis"),
+      fmt::arg("client_key", is_etcd ? "`listen.etcd`" : "`resp`"),
+      fmt::arg("object", is_etcd ? starter_etcd_object : starter_redis_object),
       fmt::arg("founding", unless_default(starter_founding)),
       fmt::arg("call_limit", unless_default(starter_call_limit)), fmt::arg("name", options.name),
       fmt::arg("data_dir", data_dir), fmt::arg("principals", principals),
@@ -214,12 +260,29 @@ std::string starter_toml(const StarterDeployment& plan, const StarterOptions& op
       fmt::arg("backend", (options.backend.ends_with(".mommie") ? "source = " : "use = ") +
                               json_quoted(options.backend)),
       fmt::arg("link_comment", options.no_tls ? starter_tcp_comment : starter_tls_comment),
-      fmt::arg("link_kind", options.no_tls ? "tcp" : "tls"), fmt::arg("clients_see", clients_see),
-      fmt::arg("password", password));
+      fmt::arg("link_kind", options.no_tls ? "tcp" : "tls"),
+      fmt::arg("port", is_etcd ? starter_etcd_port : redis_table(plan, options)));
 }
 
-void recommend_schema(const std::optional<int>& chosen) {
-  if (chosen) return;
+Status check_api_options(const StarterOptions& options) {
+  if (!options.serves_etcd() || options.mode.empty()) return {};
+  return Error{ErrorCode::Configuration,
+               "--mode concerns Redis clients, so omit it with --api etcd"};
+}
+
+std::string etcdctl_command(const std::vector<std::string>& addresses, const PortTlsFiles& tls) {
+  std::string endpoints;
+  for (const std::string& address : addresses) {
+    endpoints += fmt::format("{}{}{}", endpoints.empty() ? "" : ",",
+                             tls.certificate.empty() ? "" : "https://", address);
+  }
+  return "etcdctl --endpoints " + shell_word(endpoints) +
+         (tls.certificate.empty() ? "" : " --cacert CA_FILE") +
+         (tls.client_ca.empty() ? "" : " --cert CERTIFICATE_FILE --key KEY_FILE");
+}
+
+void recommend_schema(const StarterOptions& options) {
+  if (options.schema || options.file_schema() == 2) return;
   fmt::print(stderr,
              "note: this file has the defaults of schema 1; `--schema 2` gives a new store safer "
              "ones\n");
@@ -227,6 +290,7 @@ void recommend_schema(const std::optional<int>& chosen) {
 
 Result<StarterDeployment> plan_starter_deployment(const StarterOptions& options) {
   if (Status named = check_starter_name("--name", options.name); !named) return named.error();
+  if (Status fits = check_api_options(options); !fits) return fits.error();
   if (!is_printable(options.data_dir)) return bad_option("--data-dir", "a path", options.data_dir);
   if (options.hosts.empty()) return bad_option("--hosts", "at least one host", "");
   StarterDeployment plan;
