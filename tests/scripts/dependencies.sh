@@ -15,7 +15,7 @@ readonly build_packages=(
   libtomlplusplus-dev prometheus-cpp-dev librocksdb-dev
   libjemalloc-dev libssl-dev libxxhash-dev libzstd-dev libmd4c-dev libmd4c-html0-dev
   libcli11-dev libfmt-dev libspdlog-dev nlohmann-json3-dev liblua5.1-0-dev liblzf-dev
-  'libcurl4-openssl-dev|libcurl4-gnutls-dev' libpugixml-dev
+  'libcurl4-openssl-dev|libcurl4-gnutls-dev' libpugixml-dev libnghttp2-dev libprotozero-dev
   libgtest-dev libgmock-dev libbenchmark-dev redis-tools libhiredis-dev jq parallel libjs-chart.js)
 readonly clang_versions=(19 20 21 22 18)
 # While this script exits with 101, installing a package starts no service (invoke-rc.d(8)).
@@ -32,6 +32,7 @@ evidence_of() {
     prometheus-cpp-dev) echo header prometheus/registry.h ;;
     librocksdb-dev) echo header rocksdb/db.h ;;
     libcli11-dev) echo header CLI/CLI.hpp ;;
+    libprotozero-dev) echo header protozero/pbf_reader.hpp ;;
     nlohmann-json3-dev) echo header nlohmann/json.hpp ;;
     libmd4c-html0-dev) echo module md4c-html ;;
     liblua5.1-0-dev) echo module lua5.1-c++ ;;
@@ -51,6 +52,8 @@ evidence_of() {
     iproute2) echo command ip ;;
     nftables) echo command nft ;;
     nodejs) echo command node ;;
+    postgresql) echo command pg_config ;;
+    etcd-client) echo command etcdctl ;;
     coq) echo command coqc ;;
     tcl) echo command tclsh ;;
     ruby-sidekiq) echo command sidekiq ;;
@@ -232,11 +235,35 @@ ensure_current_servers() {
 }
 
 # Debian has no S3 server. Without micromamba, the tests of backups in a bucket are skipped.
-ensure_s3_server() {
-  local folder=build/current_servers/minio
-  if [[ -x $folder/bin/minio ]] || ! command -v micromamba >/dev/null; then return; fi
-  say "installing minio-server in $folder"
-  micromamba create -y -q -p "$PWD/$folder" -c conda-forge minio-server=2025.01
+ensure_s3_server() { ensure_conda_programs minio minio minio-server=2025.01; }
+
+# ensure_conda_programs FOLDER PROGRAM PACKAGE...: without micromamba, those on the PATH are used.
+ensure_conda_programs() {
+  local folder=build/current_servers/$1
+  if [[ -x $folder/bin/$2 ]] || ! command -v micromamba >/dev/null; then return; fi
+  say "installing ${*:3} in $folder"
+  micromamba create -y -q -p "$PWD/$folder" -c conda-forge "${@:3}"
+}
+
+# Debian's server comes with a service. The manual's examples need at least the client.
+ensure_etcd() {
+  ensure_conda_programs etcd etcdctl etcd=3.4
+  [[ -x build/current_servers/etcd/bin/etcdctl ]] || ensure_packages etcd-client
+}
+
+# Debian has no kube-apiserver.
+ensure_kubernetes() {
+  ensure_conda_programs kubernetes kubectl kubernetes-server=1.34 kubernetes-client=1.34
+}
+
+# The tests start servers of their own. Existing installations and their services stay unchanged.
+ensure_patroni() {
+  if [[ -z $(installed_packages postgresql) ]]; then
+    ensure_packages_quietly postgresql
+    disable_service postgresql
+  fi
+  ensure_packages python3-etcd
+  ensure_service patroni
 }
 
 # ensure_node_packages FOLDER PACKAGE@VERSION...: installs them under build/FOLDER.
@@ -255,7 +282,6 @@ ensure_node_packages() {
 
 # The systems that `bench kv` compares with. Existing installations are left unchanged.
 ensure_peers() {
-  ensure_packages libnghttp2-dev
   ensure_redis_server
   ensure_current_servers
   if ! command -v etcd >/dev/null; then
