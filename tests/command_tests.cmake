@@ -26,6 +26,13 @@ parley_add_command_test(e2e_changes e2e 900
 parley_add_command_test(e2e_ports e2e 600
   COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/ports.py ${CMAKE_BINARY_DIR}
   NEEDS parley parley_node every_plugin frontend_memcached)
+foreach(part api replies kubernetes patroni)
+  parley_add_command_test(e2e_etcd_${part} e2e 900
+    COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/etcd_${part}.py
+            ${CMAKE_BINARY_DIR}
+    NEEDS parley parley_node every_plugin)
+  set_tests_properties(e2e_etcd_${part} PROPERTIES SKIP_RETURN_CODE 3)
+endforeach()
 parley_add_command_test(e2e_without_replica e2e 600
   COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/without_replica.py
           ${CMAKE_BINARY_DIR}

@@ -19,7 +19,7 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from hosts import BUILD, Hosts, HostsTest, run_tests
-from servers import HOST, Reply, as_map, ask, read_reply, wait_until
+from servers import HOST, Reply, as_map, ask, make_certificate, read_reply, wait_until
 
 LIBRARIES = Path(__file__).resolve().parent / "libraries"
 MEMCACHED = "[[frontend]]\ntype = 'memcached'\nobject = 'kv'\n"
@@ -39,14 +39,6 @@ def send(connection: socket.socket, command: str) -> Reply:
 
 def is_refused(port: int) -> bool:
     return "refused" in str(ask(port, "PING"))
-
-
-def make_certificate(folder: Path, name: str) -> None:
-    subprocess.run(
-        ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
-         "-nodes", "-subj", f"/CN={name}", "-addext", f"subjectAltName=IP:{HOST}",
-         "-keyout", f"{name}.key", "-out", f"{name}.pem"],
-        cwd=folder, check=True, capture_output=True)
 
 
 class PortsTest(HostsTest):

@@ -56,6 +56,15 @@ def as_map(reply: Reply) -> dict[str, Reply]:
     return dict(zip(map(str, reply[::2]), reply[1::2])) if isinstance(reply, list) else {}
 
 
+def make_certificate(folder: Path, name: str) -> None:
+    """NAME.pem is self-signed, so it is also its own CA."""
+    subprocess.run(
+        ["openssl", "req", "-x509", "-newkey", "ec", "-pkeyopt", "ec_paramgen_curve:P-256",
+         "-nodes", "-subj", f"/CN={name}", "-addext", f"subjectAltName=IP:{HOST}",
+         "-keyout", f"{name}.key", "-out", f"{name}.pem"],
+        cwd=folder, check=True, capture_output=True)
+
+
 class Servers:
     """Processes that serve one store. `ports` are their Redis ports."""
 
