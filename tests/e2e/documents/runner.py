@@ -75,9 +75,12 @@ class PageRun:
                 shutil.copy(original, copy)
         (self.folder / "build").symlink_to(options.build)
         environment = {name: value for name, value in os.environ.items()
-                       if name not in ("PARLEY_PLUGIN_PATH", "REDISCLI_AUTH")}
+                       if name not in ("PARLEY_PLUGIN_PATH", "REDISCLI_AUTH")
+                       and not name.startswith("ETCDCTL_")}
         environment.update(
-            PATH=f"{options.build}/bin:{os.environ['PATH']}", TMPDIR=str(scratch / "tmp"),
+            PATH=f"{options.build}/bin:{os.environ['PATH']}:"
+                 f"{options.build}/current_servers/etcd/bin",
+            TMPDIR=str(scratch / "tmp"),
             SOURCE_DIR=str(options.source), BUILD_DIR=str(options.build), TERM="dumb",
             NO_COLOR="1", PAGER="cat", LC_ALL="C.UTF-8", RUNNER_PATIENCE=str(options.patience))
         self.shell = Shell(self.folder, scratch, environment)

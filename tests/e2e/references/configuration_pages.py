@@ -76,7 +76,7 @@ UNITS = {
 # The table in which each kind of plugin is named. Its options change as that table does.
 PLACES = {"authenticator": "authentication", "disseminator": "dissemination", "backend": "object",
           "object": "object", "store": "object", "topology": "topology", "component": "program",
-          "program": "program"}
+          "program": "program", "frontend": "frontend"}
 # Parley reads some options itself, for the plugins that declare a guarantee, so the plugins do not
 # list them. These are the guarantee, the array in the source that has the key, and the key.
 GRANTED_KEYS = [("takes a target", "stage_fields_table", "target")]

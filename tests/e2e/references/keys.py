@@ -96,6 +96,7 @@ class Changes:
     def __init__(self, tables: dict[str, list[Key]]) -> None:
         text = source(SCOPES)
         self.definitions = set(map(literal, initializer(source(DEFINITIONS), "definition_tables")))
+        self.object_settings = re.findall(r'object_setting = "(\w+)"', source(DEFINITIONS))
         self.scopes = {literal(name): scope.removeprefix("SettingScope::")
                        for name, scope in map(items, initializer(text, "setting_scopes"))}
         # A running node refuses these keys, some only under the condition in parentheses.
@@ -111,7 +112,7 @@ class Changes:
         scope = self.scopes.get(path, self.scopes.get(table, "Cluster"))
         if key and "can never change" in key.help:
             return "never"
-        if table in self.definitions:
+        if table in self.definitions and path.removeprefix("object.") not in self.object_settings:
             return "apply"
         if scope == "Restart":
             return "apply, then restart"
