@@ -17,7 +17,6 @@
 #include "apps/service/object_status.h"
 #include "apps/service/partitions/session_partitions.h"
 #include "core/api/configuration.h"
-#include "core/api/managed_object.h"
 #include "core/api/partitioned_object.h"
 #include "core/api/topology.h"
 #include "core/base/digest.h"
@@ -32,15 +31,15 @@
 #include "core/objects/engine.h"
 #include "core/pool/role_machine.h"
 #include "oracle/hierarchy/agent_machine.h"
+#include "plugins/kit/object/store_object.h"
 
 namespace parley {
 namespace {
 
-/// Whether the object has a time and a quota that it cannot divide among partitions.
+/// Whether the object is a store that cannot divide its state among partitions.
 bool needs_one_log(const Object& object) {
-  const auto* const managed = dynamic_cast<const ManagedObject*>(&object);
-  return managed != nullptr && dynamic_cast<const PartitionedObject*>(&object) == nullptr &&
-         !object.partition(managed->tick_method(1));
+  return dynamic_cast<const StoreObject*>(&object) != nullptr &&
+         dynamic_cast<const PartitionedObject*>(&object) == nullptr;
 }
 
 const ReplicaReporter* backend_reporter(const Machine& machine) {
