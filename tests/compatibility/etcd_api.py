@@ -127,7 +127,8 @@ class EtcdApiTest(EtcdStoreTest):
         replies = [self.call("r1", "kv/put", put) for _ in range(30)]
         self.assertIn("header", replies[15])
         self.assertIn("database space exceeded", replies[-1]["message"])
-        self.assertIn("compact", store.run(store.program, "status").stdout)
+        wait_until("the store is degraded", lambda: store.status().get("health") == "degraded")
+        self.assertRegex(store.run(store.program, "status").stdout, "(?s)quota_full.*compact")
         self.etcdctl("compact", str(self.revision()))
         wait_until("there is room", lambda: "header" in self.call("r1", "kv/put", put))
 

@@ -97,6 +97,11 @@ class ClientPorts final : public ClientPort {
     for (const FrontendServer* server : frontends()) {
       load.connections += server->connections();
       load.commands += server->runner().calls_total(CallResultKind::Ok);
+      // Only the frontend can read a refusal in the object's result.
+      for (const auto& [note, count] : server->runner().notes()) {
+        if (std::string_view{note->name}.ends_with("_space_exceeded"))
+          load.memory_refusals += count;
+      }
     }
     return load;
   }

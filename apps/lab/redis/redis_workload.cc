@@ -158,8 +158,8 @@ RedisWorkload::RedisWorkload(World& world, SimulatedHosts& hosts, const Tables& 
   std::erase_if(protocols_, [&](const SimulatedProtocol& each) {
     return each.client == nullptr || has_cache(workload);
   });
-  const RespSettings& resp = resp_of(tables.deployment);
-  if (resp.object == object_.name && resp.memory_quota > 0) quota_ = resp.memory_quota;
+  if (const std::uint64_t quota = configured_quota(tables.deployment, object_.name); quota > 0)
+    quota_ = quota;
 }
 
 /// Each run has its own mix and number of scenarios.
@@ -314,7 +314,8 @@ void RedisWorkload::on_outputs(PrincipalId node, const std::vector<NodeOutput::T
 
 Duration RedisWorkload::request_timeout() const {
   // Without a [resp] section it is short, so that faults often outlast it.
-  return tables_.deployment.resp == nullptr ? 1500ms : tables_.deployment.resp->request_timeout;
+  const Duration configured = resp_of(tables_.deployment).request_timeout;
+  return configured == Duration{} ? 1500ms : configured;
 }
 
 Duration RedisWorkload::clock_skew_max() const {

@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// The object's methods and results as text, for `parley call`, traces and the conformance suite.
+// The object's methods and results as text, for the HTTP routes, traces and the conformance suite.
 // The words are `put KEY VALUE`, `get KEY`, `del KEY` and `compact REVISION`. `set` means `put`,
 // because the simulator's operator writes its keys with it.
 #pragma once
