@@ -28,7 +28,9 @@ FIRST_KEY = "/pods/0000000"
 
 def field(tag: int, value: int | str | bytes) -> bytes:
     def varint(number: int) -> bytes:
-        return bytes([number]) if number < 128 else bytes([number % 128 + 128]) + varint(number >> 7)
+        if number < 128:
+            return bytes([number])
+        return bytes([number % 128 + 128]) + varint(number >> 7)
 
     if isinstance(value, int):
         return varint(tag << 3) + varint(value)
@@ -39,11 +41,12 @@ def field(tag: int, value: int | str | bytes) -> bytes:
 PUT = field(1, FIRST_KEY) + field(2, VALUE)
 PAGE = field(1, "/pods/") + field(2, "/pods0") + field(3, 500)
 EXISTS = field(1, 1) + field(2, 0) + field(3, FIRST_KEY) + field(4, 0)
+TXN = field(1, EXISTS) + field(2, field(2, PUT))
 # Each has a name, a method, a request, how many are sent, how many at once, and the target.
 LOADS = [
     ("a lone put", "Put", PUT, 1_000, 1, 0.8),
     ("a put, 64 at once", "Put", PUT, 20_000, 64, 0.3),
-    ("a transaction, 64 at once", "Txn", field(1, EXISTS) + field(2, field(2, PUT)), 20_000, 64, 0.3),
+    ("a transaction, 64 at once", "Txn", TXN, 20_000, 64, 0.3),
     ("a linearizable get, 64 at once", "Range", field(1, FIRST_KEY), 40_000, 64, 0.15),
     ("a page of 500", "Range", PAGE, 300, 1, 0.1),
     ("a page of 500 in the past", "Range", PAGE + field(4, 1 + KEYS // BATCH), 300, 1, 0.1),
@@ -146,7 +149,8 @@ def etcd_cluster(build: Path) -> Iterator[Cluster]:
             pids[port] = programs.spawn(
                 f"n{port}", find_program(build, "etcd"), "--name", f"n{port}",
                 "--listen-client-urls", url, "--advertise-client-urls", url, "--listen-peer-urls",
-                peer_url, "--initial-advertise-peer-urls", peer_url, "--initial-cluster", members).pid
+                peer_url, "--initial-advertise-peer-urls", peer_url,
+                "--initial-cluster", members).pid
         yield Cluster(programs, pids)
 
 
@@ -170,7 +174,8 @@ def compare(build: Path, backend: str) -> None:
 
 def measure_watches(build: Path, backend: str) -> None:
     """The client of the watches reads only their creations."""
-    idle = [{"key": encoded(f"/idle/{n}/"), "range_end": encoded(f"/idle/{n}0")} for n in range(10_000)]
+    idle = [{"key": encoded(f"/idle/{n}/"), "range_end": encoded(f"/idle/{n}0")}
+            for n in range(10_000)]
     with parley_cluster(build, backend) as cluster:
         for name, watches in (("10,000 idle watches", idle),
                               ("one unread watch", [{"key": encoded(FIRST_KEY)}])):
@@ -205,7 +210,7 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--build", type=Path, default=Path("build"))
     parser.add_argument("--backend", default="multi_paxos")
-    parser.add_argument("--keys", type=int, default=1_000_000, help="of 1 KB, for the part `stalls`")
+    parser.add_argument("--keys", type=int, default=1_000_000, help="of 1 KB, for `stalls`")
     parser.add_argument("--only", choices=["compare", "watches", "stalls"])
     options = parser.parse_args()
     if options.only in (None, "compare"):

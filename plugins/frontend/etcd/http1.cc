@@ -29,9 +29,10 @@ Text without_blanks(Text text) {
 
 std::optional<std::uint64_t> parse_size(Text digits, int base) {
   std::uint64_t size = 0;
-  const char* const end = digits.data() + digits.size();
-  const std::from_chars_result parsed = std::from_chars(digits.data(), end, size, base);
-  return parsed.ec == std::errc{} && parsed.ptr == end ? std::optional{size} : std::nullopt;
+  const auto [end, error] =
+      std::from_chars(digits.data(), digits.data() + digits.size(), size, base);
+  if (error != std::errc{} || end != digits.data() + digits.size()) return std::nullopt;
+  return size;
 }
 
 class Http1 final : public HttpServer {

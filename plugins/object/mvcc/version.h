@@ -40,7 +40,7 @@ class Version {
   std::int64_t number() const { return read<std::int64_t>(offsetof(Head, number)); }
   std::int64_t lease() const { return read<std::int64_t>(offsetof(Head, lease)); }
   bool is_deletion() const { return number() == 0; }
-  Text key() const { return {content().data(), key_size()}; }
+  Text key() const { return text_of(bytes_.view().subspan(sizeof(Head), key_size())); }
   Text value() const { return content().substr(key_size()); }
 
   /// Of its key and value.

@@ -46,9 +46,9 @@ std::optional<Bytes> method_of_words(Text words) {
   Op op = Op::Compact;
   if (name == "compact") {
     std::int64_t revision = 0;
-    const char* const end = argument.data() + argument.size();
-    const std::from_chars_result parsed = std::from_chars(argument.data(), end, revision);
-    if (parsed.ptr != end || parsed.ec != std::errc{}) return std::nullopt;
+    const auto [end, error] =
+        std::from_chars(argument.data(), argument.data() + argument.size(), revision);
+    if (error != std::errc{} || end != argument.data() + argument.size()) return std::nullopt;
     add_number(out, 1, revision);
   } else if (name == "put" || name == "get" || name == "del") {
     op = name == "put" ? Op::Put : name == "get" ? Op::Range : Op::Delete;
