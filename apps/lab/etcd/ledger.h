@@ -76,6 +76,6 @@ class Ledger {
 /// No client deletes the keys with this prefix, so a read that lacks one is wrong.
 inline constexpr std::string_view kept_prefix = "etcd/kept/";
 /// A recovery raises the revision by more than this, and no run has that many writes.
-inline constexpr std::int64_t jump_min = 100'000'000;
+inline constexpr std::int64_t jump_min = 500'000;
 
 }  // namespace parley::etcd_lab

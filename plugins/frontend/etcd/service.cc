@@ -97,9 +97,9 @@ void Service::answer_status(Rpc& rpc, const mvcc::Progress& progress) const {
   const bool has_leader = !node.leader.empty() && !port_.is_leaderless;
   // etcdctl divides by the size.
   const std::int64_t size = std::max<std::int64_t>(progress.used_bytes, 1);
-  std::string response =
-      mvcc::numbers_message(3, {size, has_leader ? id_of_name(node.leader) : 0, progress.applied,
-                                static_cast<std::int64_t>(node.term), progress.applied});
+  std::string response = mvcc::numbers_message(
+      3, {size, has_leader ? id_of_name(node.leader) : 0, progress.applied,
+          std::max<std::int64_t>(static_cast<std::int64_t>(node.term), 1), progress.applied});
   mvcc::MessageWriter out{response};
   mvcc::add_text(out, 2, announced_version);
   if (!has_leader) mvcc::add_text(out, 8, mvcc::status_of(mvcc::Code::NoLeader).message);

@@ -10,6 +10,10 @@ namespace {
 constexpr std::size_t upkeep_steps = 1'024;
 /// More writes than a recovery or a restore can lose.
 constexpr std::int64_t revision_jump = 1'000'000'000;
+/// Revisions from here on come from the microseconds of a timestamp. They jump by only one second,
+/// because a new cluster that continues at the present time must still be ahead of them.
+constexpr std::int64_t timed_revision_min = 1'000'000'000'000'000;
+constexpr std::int64_t timed_revision_jump = 1'000'000;
 /// The year 2109. Its microseconds are still exact in the doubles of JavaScript clients.
 constexpr std::uint64_t stamp_ms_max = std::uint64_t{1} << 42;
 constexpr std::int64_t age_marks_per_period = 10;
@@ -65,7 +69,8 @@ std::size_t State::revoke(std::int64_t lease) {
 
 void State::leave_behind(const State& other) {
   applied = std::max(applied, other.applied) + revision_jump;
-  history.jump_to(std::max(history.revision(), other.history.revision()) + revision_jump);
+  const std::int64_t highest = std::max(history.revision(), other.history.revision());
+  history.jump_to(highest + (highest < timed_revision_min ? revision_jump : timed_revision_jump));
   awaits_time = true;
   age_marks.clear();
   // Their holders may have renewed them in the other state.

@@ -345,6 +345,14 @@ TEST_F(EtcdFrontendTest, OneChangeForManyWatchesIsNotBufferedForAllAtOnce) {
   for (const auto& [number, stream] : client.streams) EXPECT_EQ(stream.revisions(0).size(), 1U);
 }
 
+TEST_F(EtcdFrontendTest, APageThatEndsEarlyForItsManyWatchesSkipsNoRevision) {
+  for (int i = 0; i < 40; ++i) client.watch(key("k"));
+  for (int i = 0; i < 4; ++i) write_elsewhere("k", std::string(120'000, 'v'));
+  client.exchange();
+  for (const auto& [number, stream] : client.streams)
+    EXPECT_EQ(stream.revisions(0), revisions_between(2, 5));
+}
+
 TEST_F(EtcdFrontendTest, AConnectionHasABoundedNumberOfPendingRequests) {
   host.holds_calls = true;
   const int stream = client.open("Lease/LeaseKeepAlive");

@@ -151,7 +151,7 @@ TEST(MvccTest, ThePastAndItsChangesSurviveCompactionsSnapshotsAndHandovers) {
   Prng prng{2};
   Stamped store;
   NaiveHistory naive;
-  store.ask(Op::Grant, Proto{}.add(1, 600).add(2, -4));
+  for (int id = -100; id < 200; ++id) store.ask(Op::Grant, Proto{}.add(1, 600).add(2, id));
   for (int i = 0; i < 3'000 && !HasFailure(); ++i) {
     naive.write(store, prng);
     const std::int64_t oldest = std::max<std::int64_t>(store.progress.compacted, 1);
@@ -326,7 +326,13 @@ TEST(MvccTest, NoRevisionRepeatsAfterAnImportOrARecovery) {
     each->serve(5'000);
     EXPECT_TRUE(each->has_lease(1));
     EXPECT_GT(each->progress.compacted, highest);
-    highest = each->ask(Op::Put, put("k", "again")).revision;
+    // Further imports must not take the revision beyond where the next cluster continues.
+    for (int i = 0; i < 3; ++i) {
+      ASSERT_TRUE(each->object.import_snapshot(exported));
+      const std::int64_t before =
+          std::exchange(highest, each->ask(Op::Put, put("k", "v")).revision);
+      EXPECT_GT(each->progress.compacted, before);
+    }
   }
   EXPECT_EQ(recovered.ask(Op::Changes, Proto{}.add(1, 500).add(2, "k")).code, Code::Compacted);
   third.object.set_memory_quota(100);
