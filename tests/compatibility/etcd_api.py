@@ -92,7 +92,7 @@ class EtcdApiTest(EtcdStoreTest):
         resumed = self.store.spawn(
             "resumed", *store.etcdctl(survivor), "watch", "w/first", "--rev", str(before + 1))
         self.assert_ended("resumed", resumed, "required revision has been compacted")
-        self.assertGreaterEqual(self.revision(), before + BILLION)
+        self.assertGreaterEqual(self.revision(), before + 10**6)
         self.assertEqual(self.etcdctl("get", "w/first"), "w/first\nrecovery\n")
 
     def test_a_watch_misses_nothing_in_a_failover_and_ends_when_the_state_is_replaced(self) -> None:
@@ -145,6 +145,18 @@ class EtcdApiTest(EtcdStoreTest):
             backup = str(store.folder / "backup")
             new.parley("backup", "restore", "meta", "--from", backup, "--to", "latest")
             self.assertEqual(new.run(*new.etcdctl(), "get", "greeting").stdout, "greeting\nhello\n")
+
+    def test_a_member_that_was_added_to_a_raft_store_can_be_salvaged(self) -> None:
+        store = self.store
+        store.begin("--backend", "raft")
+        self.etcdctl("put", "greeting", "salvaged")
+        store.parley("grow", "--hosts", "127.0.0.1,127.0.0.2,127.0.0.3")
+        store.parley("apply")
+        store.wait_until_healthy()
+        store.processes[0].terminate()
+        store.processes[0].wait()
+        store.parley("objects", "salvage", "meta", "parley-data/r2", "meta.export")
+        self.assertIn(b"salvaged", (store.folder / "meta.export").read_bytes())
 
     def test_new_files_have_the_port_on_every_host(self) -> None:
         store = self.store

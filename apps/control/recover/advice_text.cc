@@ -33,7 +33,10 @@ std::string advice_text(const KeptCopy& copy, std::span<const BackupCluster> clu
         "  new writes:\n    {} --replace\n",
         restore);
   } else if (advice.verdict == BackupAdvice::Verdict::Covered) {
-    text += "  Do not restore the backup, because it has no later write.\n";
+    text +=
+        "  Do not restore the backup, because it has no later write. This holds only for the "
+        "files\n"
+        "  that were read here; the backup of a lost host may reach further.\n";
   } else {
     text += "  Do not restore the backup, because that could discard acknowledged writes.\n";
     if (advice.series.empty()) return text;

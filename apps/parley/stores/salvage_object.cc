@@ -149,7 +149,8 @@ Result<PrincipalId> owner_of_directory(const fs::path& path, const Tables& table
                                        const ObjectEntry& object) {
   const std::optional<ClusterRecord> record =
       read_intact_record(local_file(node_directory_of(path)));
-  for (const PrincipalId member : object.membership.order) {
+  // The initial membership lacks the nodes that were added later.
+  for (const PrincipalId member : tables.instance(object.instance)->hosts.members()) {
     if (record && tables.deployment.principals[member.value].name == record->node) return member;
   }
   return Error{ErrorCode::Configuration, path.string() +
