@@ -96,7 +96,7 @@ void SocketThread::review_spare() {
 
 /// Each step loads what the next one reads. No message follows the closing of its channel.
 void SocketThread::prefetch_for(std::span<const Message> later) {
-  if (later.size() > 2) __builtin_prefetch(&later[2].channel->listener_);
+  if (later.size() > 2) __builtin_prefetch(static_cast<void*>(&later[2].channel->listener_));
   if (later.size() > 1) __builtin_prefetch(later[1].channel->listener_);
   if (!later.empty() && later[0].channel->listener_ != nullptr)
     later[0].channel->listener_->prefetch();

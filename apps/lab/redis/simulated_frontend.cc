@@ -128,7 +128,7 @@ std::function<void()> SimulatedFrontend::request(std::string bytes, Done done) {
     std::weak_ptr<Client> connection{};
   };
   const auto exchange = std::make_shared<Exchange>(Exchange{std::move(done)});
-  const auto leave = [exchange] {
+  std::function<void()> leave = [exchange] {
     if (const std::shared_ptr<Client> alive = exchange->connection.lock()) alive->leave();
   };
   const auto on_bytes = [exchange, leave, client = client_](std::string_view piece) {

@@ -182,9 +182,10 @@ Result<std::string> stand_in_deployment(const BackupRequest& request, bool verif
       "schema = 1\n[deployment]\nname = 'stand-in'\ndata_dir = '/nonexistent'\n"
       "[principals]\nreader = { address = '127.0.0.1:1' }\n";
   for (const std::string& name : objects) {
-    const std::string type = verifies ? stand_in_type(*selection, name) : "kv";
-    text += "[[object]]\nname = '" + name + "'\ntype = '" + type +
-            "'\nmembers = 'reader'\nbackend = 'multi_paxos'\nstore = 'journal'\n";
+    text += fmt::format(
+        "[[object]]\nname = '{}'\ntype = '{}'\nmembers = 'reader'\nbackend = 'multi_paxos'\n"
+        "store = 'journal'\n",
+        name, verifies ? stand_in_type(*selection, name) : "kv");
   }
   return text;
 }

@@ -195,8 +195,7 @@ int import_state(Served& served, const Imported& from, bool replace) {
     done->body += fmt::format(
         ", or the data needs cluster version {}, and the object is at version {}; nothing was "
         "changed. An object that clients use reaches that version once every member has run with "
-        "this "
-        "release",
+        "this release",
         reached < version_of_exports ? version_of_exports : cluster_version_supported, reached);
   }
   const std::string reason = reason_of(*done);
