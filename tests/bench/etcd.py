@@ -105,6 +105,13 @@ class Cluster:
             raise RuntimeError(report)
         return (self.cpu_seconds() - before) / count * 1e6
 
+    def load_compacted(self) -> float:
+        """Without the compaction, each run would write larger snapshots than the one before."""
+        gateway = Gateway(self.leader)
+        revision = gateway.call("kv/range", {"key": encoded(FIRST_KEY)})["header"]["revision"]
+        gateway.call("kv/compaction", {"revision": revision, "physical": True})
+        return self.load("Put", PUT, 50_000, 64)
+
     def longest_wait(self, port: int, action: Callable[[], object]) -> float:
         """The longest time between two successful puts of one client, while the action runs."""
         times: list[float] = []
@@ -182,14 +189,14 @@ def measure_watches(build: Path, backend: str) -> None:
             body = "".join(json.dumps({"create_request": each}) for each in watches)
             ratios = []
             for _ in range(5):
-                alone = cluster.load(*LOADS[1][1:5])
+                alone = cluster.load_compacted()
                 with socket.create_connection((HOST, cluster.leader)) as client:
                     client.sendall(f"POST /v3/watch HTTP/1.1\r\nContent-Length: {len(body)}\r\n\r\n"
                                    f"{body}".encode())
                     created = (line for line in client.makefile("rb") if b'"created"' in line)
                     if len(list(itertools.islice(created, len(watches)))) < len(watches):
                         raise RuntimeError("the watches were not created")
-                    ratios.append(cluster.load(*LOADS[1][1:5]) / alone)
+                    ratios.append(cluster.load_compacted() / alone)
                     del created
             print(f"CPU for a put beside {name}: {statistics.median(ratios):.2f} (target 1.1)")
 

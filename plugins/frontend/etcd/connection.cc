@@ -55,6 +55,7 @@ bool Connection::flush() {
   FrontendHost& host = channel_->port.host;
   const ConnectionId id = channel_->id;
   const std::size_t room = unsent_bytes_max - std::min(unsent_bytes_max, host.unsent(id));
+  const bool has_backlog = http_->buffered_bytes() >= stream_backlog_max;
   std::string output;
   http_->take_output(output, room);
   if (!output.empty()) host.send(id, view_of(output));
@@ -64,7 +65,7 @@ bool Connection::flush() {
   host.set_buffered(id, http_->buffered_bytes() + channel_->held_bytes + channel_->pending_bytes +
                             channel_->pending_count * pending_charge);
   if (http_->is_over()) host.close(id);
-  return !output.empty();
+  return has_backlog && !output.empty();
 }
 
 void Connection::end_streams(mvcc::Code code, bool ends_all) {

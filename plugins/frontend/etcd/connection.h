@@ -20,7 +20,7 @@ class Connection final : private HttpHandler {
 
   /// Returns how many bytes it has taken.
   std::size_t receive(Text bytes);
-  /// Returns whether it has sent something.
+  /// Returns whether it has sent a part of a large backlog, for which other work may be waiting.
   bool flush();
   /// Ends the streams with that error: all, or those whose clients have asked for a leader.
   void end_streams(mvcc::Code code, bool ends_all);

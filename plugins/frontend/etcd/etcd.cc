@@ -68,7 +68,7 @@ void EtcdFrontend::review() {
   service_.watches().notify_progress();
 }
 
-/// Returns whether a connection has sent something.
+/// Returns whether a connection has shortened a large backlog.
 bool EtcdFrontend::flush_connections() {
   bool has_sent = false;
   for (const ConnectionId id : std::exchange(port_.changed, {})) {

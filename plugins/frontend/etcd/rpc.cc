@@ -11,7 +11,7 @@ namespace {
 
 constexpr std::size_t pending_count_max = 16'384;
 constexpr std::size_t pending_bytes_max = std::size_t{64} << 20;
-constexpr std::size_t congestion_bytes = std::size_t{2} << 20;
+constexpr std::size_t congestion_bytes = 2 * stream_backlog_max;
 constexpr std::size_t grpc_prefix_size = 5;
 constexpr Text grpc_type = "application/grpc";
 constexpr Text json_type = "application/json";

@@ -41,6 +41,9 @@ struct Channel {
   }
 };
 
+/// A stream with so many unsent bytes gets no further events.
+inline constexpr std::size_t stream_backlog_max = std::size_t{1} << 20;
+
 inline constexpr int status_invalid_argument = 3;
 inline constexpr int status_resource_exhausted = 8;
 inline constexpr int status_unimplemented = 12;

@@ -8,8 +8,6 @@
 namespace parley::etcd {
 namespace {
 
-/// A stream with so many unsent bytes gets no further events.
-constexpr std::size_t stream_backlog_max = std::size_t{1} << 20;
 constexpr std::size_t stream_requests_max = 16'384;
 constexpr std::size_t stream_pages_max = 8;
 constexpr std::size_t own_pages_max = 64;

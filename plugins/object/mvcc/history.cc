@@ -8,6 +8,7 @@ namespace {
 constexpr int stepped_versions_max = 8;
 /// A watch of fewer versions than this sorts them, instead of reading all changes.
 constexpr std::size_t sorted_versions_max = 4'096;
+constexpr std::size_t dismantled_nodes_max = 128;
 
 auto before_key(Text key) {
   return [key](const Version& each) { return each.key() < key; };
@@ -193,6 +194,12 @@ bool History::load(const Version& version) {
     return false;
   add(version);
   return true;
+}
+
+bool History::dismantle_slice() {
+  std::size_t budget = dismantled_nodes_max;
+  return live_.dismantle(budget) && leased_.dismantle(budget) && versions_.dismantle(budget) &&
+         timeline_.dismantle(budget);
 }
 
 /// A version is freed with its last reference, so all trees shrink at the same pace.

@@ -96,6 +96,9 @@ class History {
   bool load(const Version& version);
   /// Frees part of a copy that serves only `since(moment)` from now on.
   void discard_before(Moment moment, bool keeps_live_keys);
+  /// Frees about a millisecond's worth of what no copy shares. Returns whether nothing is left. No
+  /// other function may be used afterwards.
+  bool dismantle_slice();
 
  private:
   void add(const Version& version);

@@ -60,6 +60,21 @@ Progress VersionedStore::progress() const {
           .upkeep = state_.upkeep()};
 }
 
+void VersionedStore::replace_state(State state) {
+  retire(std::exchange(state_, std::move(state)).history);
+}
+
+void VersionedStore::retire(History history) {
+  if (retired_ != nullptr && !history.dismantle_slice()) retired_->push_back(std::move(history));
+}
+
+bool VersionedStore::defragment(Bytes& /*cursor*/,
+                                const std::function<bool(const void*)>& /*should_move*/) const {
+  if (retired_ == nullptr) retired_ = std::make_shared<std::vector<History>>();
+  if (!retired_->empty() && retired_->back().dismantle_slice()) retired_->pop_back();
+  return !retired_->empty();
+}
+
 bool VersionedStore::reads_only(ByteView method) const {
   Reader in{method};
   in.varint();
@@ -105,7 +120,7 @@ bool VersionedStore::restore_parts(const NextPart& next) {
   State read = read_head(in);
   read_records(in, read);
   if (!in.finished()) return false;
-  state_ = std::move(read);
+  replace_state(std::move(read));
   events_ = {std::make_shared<char>()};
   return true;
 }
@@ -125,7 +140,7 @@ ImportResult VersionedStore::import_parts(const NextPart& next) {
   if (!in.finished() || std::max(read.applied, read.history.revision()) > counter_max / 2)
     return ImportResult::Malformed;
   read.leave_behind(state_);
-  state_ = std::move(read);
+  replace_state(std::move(read));
   ++events_.sequence;
   return ImportResult::Done;
 }
@@ -151,7 +166,7 @@ bool VersionedStore::absorb_part(ByteView part) {
 }
 
 void VersionedStore::adopt_state(const Object& copy) {
-  state_ = static_cast<const VersionedStore&>(copy).state_;
+  replace_state(static_cast<const VersionedStore&>(copy).state_);
   ++events_.sequence;
 }
 

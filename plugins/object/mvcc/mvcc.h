@@ -20,6 +20,9 @@ class VersionedStore final : public ManagedObject,
  public:
   /// 0: the history is compacted only on request.
   explicit VersionedStore(Duration keep_history = {}) : keep_history_(keep_history) {}
+  VersionedStore(const VersionedStore&) = default;
+  VersionedStore& operator=(const VersionedStore&) = delete;
+  ~VersionedStore() override { retire(std::move(state_.history)); }
 
   Bytes apply(ByteView method) override;
   bool reads_only(ByteView method) const override;
@@ -41,6 +44,9 @@ class VersionedStore final : public ManagedObject,
   std::uint64_t memory_used() const override { return state_.charged_bytes(); }
   void set_memory_quota(std::uint64_t bytes) override { quota_ = bytes; }
   bool shares_memory() const override { return true; }
+  /// It moves nothing, and only frees the histories that `retire` has left.
+  bool defragment(Bytes& cursor,
+                  const std::function<bool(const void*)>& should_move) const override;
   std::uint64_t logged_time_ms() const override;
   Bytes tick_method(std::uint64_t stamp_ms) const override;
 
@@ -65,12 +71,18 @@ class VersionedStore final : public ManagedObject,
 
  private:
   Progress progress() const;
+  void replace_state(State state);
+  /// A clone from before a compaction may be the last owner of gigabytes, and freeing those at once
+  /// would stop the node for most of a second.
+  void retire(History history);
 
   State state_;
   Duration keep_history_;
   std::uint64_t quota_ = no_memory_quota;
   Extent extent_ = Extent::History;  ///< Of its snapshots.
   EventCursor events_{std::make_shared<char>()};
+  /// Clones share it. Null until a host calls `defragment`, because nobody else would empty it.
+  mutable std::shared_ptr<std::vector<History>> retired_;
 };
 
 }  // namespace parley::mvcc

@@ -145,6 +145,10 @@ class Tree {
       dropped += drop_first_leaf(root_);
   }
 
+  /// Frees up to `budget` nodes that no copy shares, and lowers the budget by them. Returns whether
+  /// the tree is empty. Until it is, no other function may be used.
+  bool dismantle(std::size_t& budget) { return dismantle(root_, budget); }
+
  private:
   struct Window {
     std::size_t first;
@@ -282,6 +286,17 @@ class Tree {
       node.items.front() = node.branches.front().node->items.front();
     }
     return dropped;
+  }
+
+  static bool dismantle(Branch& branch, std::size_t& budget) {
+    if (branch.node.use_count() == 1) {
+      std::vector<Branch>& below = branch.node->branches;
+      while (!below.empty() && dismantle(below.back(), budget)) below.pop_back();
+      if (!below.empty() || budget == 0) return false;
+      --budget;
+    }
+    branch = {};
+    return true;
   }
 
   void shorten() {

@@ -339,6 +339,27 @@ TEST(MvccTest, NoRevisionRepeatsAfterAnImportOrARecovery) {
   EXPECT_EQ(third.object.import_parts(single_part(exported)), ImportResult::OverQuota);
 }
 
+TEST(MvccTest, WhatOnlyACloneOwnedIsFreedInSlices) {
+  Stamped store;
+  Bytes cursor;
+  const auto free_slice = [&] {
+    return store.object.defragment(cursor, [](const void*) { return false; });
+  };
+  EXPECT_FALSE(free_slice());
+  for (int i = 0; i < 20'000; ++i) store.ask(Op::Put, put("k" + std::to_string(i % 50), "v"));
+  store.object.clone();
+  EXPECT_FALSE(free_slice());
+  std::unique_ptr<Object> earlier = store.object.clone();
+  store.ask(Op::Compact, Proto{}.add(1, 15'000));
+  while (store.progress.upkeep == mvcc::Upkeep::Urgent) store.tick(1);
+  const Bytes before = store.snapshot();
+  earlier.reset();
+  int slices = 0;
+  while (free_slice()) ++slices;
+  EXPECT_GT(slices, 3);
+  EXPECT_EQ(store.snapshot(), before);
+}
+
 TEST(MvccTest, KeepHistoryCompactsWhatIsOlder) {
   Stamped store{mvcc::VersionedStore{100s}};
   for (int second = 0; second < 500; ++second) {
