@@ -39,6 +39,7 @@ RUNS = [
     Run("node/plan", 10),
     Run("node/plan", 10, applied=("node/chain", "node/replaced")),
     Run("node/losses", 30),
+    Run("etcd/plan", 5),
     Run("apply/redis_plan", 10, applied=("apply/raft",)),
     Run("apply/redis_plan", 10, applied=("apply/other_members",)),
     Run("byzantine/pbft_plan", 5),
