@@ -44,9 +44,6 @@ void Ledger::learn(const Change& change) {
 
 void Ledger::record_read(std::int64_t revision, const std::string& key,
                          const std::optional<Change>& pair) {
-  // A recovery keeps the survivor's uncommitted writes, whose revisions the lost majority may have
-  // given to other changes.
-  if (pair && may_lose_writes_ && revision - pair->revision > jump_min) return;
   if (pair) learn(*pair);
   reads_.push_back({revision, key, pair});
 }
