@@ -164,7 +164,7 @@ void Clients::watch(Watcher& watcher) {
   const auto receive = [this, &watcher, known = endpoints_.known_revision()](const auto& response) {
     if (response) return on_watch_response(watcher, *response, known);
     watcher.call.reset();
-    // Often enough a client starts anew, so that watches without a revision meet all faults too.
+    // Some clients open a new watch, so that watches without a revision meet all faults too.
     if (endpoints_.below(3) == 0) watcher.record = &ledger_.add_watch(watcher.record->prefix);
     endpoints_.after_up_to(1s, [this, &watcher] { watch(watcher); });
   };

@@ -158,7 +158,7 @@ class Life {
     if (admin_.found(at)) checks_.violate("one_founding", "parley apply --found has succeeded");
   }
 
-  /// A second founding begins the revisions anew, which no client can notice.
+  /// A second founding restarts the revisions at 1, which no client can notice.
   void check_etcd_clients() {
     const auto is_founding = [](const std::string& excuse) { return says(excuse, "founded"); };
     if (!etcd_ || has_ended() || std::ranges::any_of(excuses_, is_founding)) return;
