@@ -11,6 +11,7 @@ Print Assumptions commits_on_one_branch.
 Print Assumptions sized_quorums_intersect.
 Print Assumptions branches_commit_on_their_base.
 Print Assumptions log_refines_model.
+Print Assumptions whole_calls_are_always_explained.
 Print Assumptions each_mistake_breaks_refinement.
 Print Assumptions a_branch_can_commit.
 

@@ -269,19 +269,43 @@ Section Refinement.
     runs_to NoMistake s1 s2 -> runs_to NoMistake s2 s3 -> runs_to NoMistake s1 s3.
   Proof. induction 1; eauto using continues. Qed.
 
+  Lemma nothing_is_related : related initial [].
+  Proof.
+    split; [split; [now intros [|k]|easy]|]. exists (0, 0). split; [constructor|].
+    intro n. unfold place_le. cbn. lia.
+  Qed.
+
   (* A run of the model explains the log at any moment, and continues to explain it later. *)
   Theorem log_refines_model s s' :
     runs_to NoMistake start s -> runs_to NoMistake s s' ->
     exists m m', leads_to initial m /\ explains m (decided s) /\
                  leads_to m m' /\ explains m' (decided s').
   Proof.
-    intros first second. assert (empty : related initial (decided start)).
-    { split; [split; [now intros [|k]|easy]|]. exists (0, 0). split; [constructor|].
-      intro n. unfold place_le. cbn. lia. }
-    destruct (run_is_simulated _ _ first _ empty) as (m & ? & current).
+    intros first second.
+    destruct (run_is_simulated _ _ first _ nothing_is_related) as (m & ? & current).
     destruct (run_is_simulated _ _ second _ current) as (m' & ? & [later _]).
     pose proof (run_extended _ _ _ first second) as whole. exists m, m'.
     split; [auto|]. split; [|split; [auto|]];
       apply founded_explained; auto using branches_commit_on_their_base. apply current.
+  Qed.
+
+  Lemma every_log_is_related log : exists m, leads_to initial m /\ related m log.
+  Proof.
+    induction log as [|b older (m & run & before)] using rev_ind.
+    - exists initial. split; [constructor|apply nothing_is_related].
+    - destruct (entries b) eqn:es; [exists m; auto using empty_slot_stutters|].
+      destruct (slot_is_simulated m older b before) as (m' & ? & ?); [congruence|].
+      eauto using leads_on.
+  Qed.
+
+  (* The limit of log_refines_model: only branches can make it fail. The model explains every list
+     of whole calls, also one with a call that is lost, repeated or was never made. *)
+  Theorem whole_calls_are_always_explained log :
+    Forall only_calls log -> exists m, leads_to initial m /\ explains m log.
+  Proof.
+    intro calls. destruct (every_log_is_related log) as (m & run & same & _).
+    exists m. split; [auto|]. apply founded_explained; [auto|]. clear run same.
+    generalize (@nil method). induction calls as [|b rest whole _ shorter]; intro h; [easy|].
+    apply founded_app. split; [now apply calls_founded|apply shorter].
   Qed.
 End Refinement.
