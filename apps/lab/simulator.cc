@@ -16,6 +16,7 @@
 #include "apps/lab/history/dialect.h"
 #include "apps/lab/redis/redis_workload.h"
 #include "apps/lab/replay/earlier_release.h"
+#include "apps/lab/run/run_story.h"
 #include "apps/lab/run/storage_faults.h"
 #include "apps/lab/simulate.h"
 #include "apps/lab/steering/search.h"
@@ -372,10 +373,13 @@ void Simulator::steer(const Plan& plan, const Interrupt& interrupt, RunReport& r
                           .inputs = inputs_.draw(prng, plan.inputs),
                           .seed = prng.next(),
                           .steps = plan.byzantine.steer_steps,
-                          .interrupt = interrupt});
+                          .interrupt = interrupt,
+                          .keeps_story = options_.keeps_story});
     report.behaviours[Behaviour::Steer] += outcome.rounds;
     report.machine_steps += outcome.machine_steps;
     report.inputs_offered += outcome.inputs_offered;
+    if (outcome.violation && options_.keeps_story)
+      report.story = std::make_shared<const RunStory>(RunStory{std::move(outcome.story), true});
     report.violation = std::move(outcome.violation);
     report.is_interrupted = outcome.is_interrupted;
   }

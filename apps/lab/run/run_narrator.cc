@@ -71,7 +71,7 @@ void RunNarrator::on_step(PrincipalId node, const NodeInput& input,
 }
 
 void RunNarrator::on_step_durable(PrincipalId node) {
-  if (!run_.faulty.contains(node) && !story_.has_violation) add_oldest_pending(node);
+  if (!run_.faulty.contains(node) && !has_violation_) add_oldest_pending(node);
 }
 
 void RunNarrator::add_oldest_pending(PrincipalId node) {
@@ -151,11 +151,11 @@ void RunNarrator::on_violation() {
   // Some checks run on a step before it is durable, and the diagram must include that step.
   while (latest_event_ == run_.world.events() && !lanes_[latest_node_.value].pending.empty())
     add_oldest_pending(latest_node_);
-  story_.has_violation = true;
+  has_violation_ = true;
 }
 
 void RunNarrator::add(PrincipalId node, mommie::check::StoryStep step) {
-  if (story_.has_violation) return;
+  if (has_violation_) return;
   step.member = run_.name(node);
   step.remark.insert(0, virtual_time_text(run_.world.now()) + (step.remark.empty() ? "" : ", "));
   if (story_.steps.size() < RunStory::steps_max / 2) return story_.steps.push_back(std::move(step));

@@ -56,6 +56,7 @@ class RunNarrator final : public ClusterObserver {
   RunStory story_;                                   ///< It has the first half of the steps,
   std::deque<mommie::check::StoryStep> last_steps_;  ///< and this is the second.
   std::uint64_t omitted_ = 0;
+  bool has_violation_ = false;
 };
 
 }  // namespace parley

@@ -13,7 +13,7 @@ struct RunStory {
   static constexpr std::size_t steps_max = 2'000;
 
   std::vector<mommie::check::StoryStep> steps{};
-  bool has_violation = false;  ///< These steps led to the violation in the run's report.
+  bool is_steered = false;  ///< The behaviour steer found these steps after the random run.
 };
 
 }  // namespace parley

@@ -21,6 +21,7 @@ Context::Context(const Setting& given)
       prng(given.seed),
       faulty(given.faulty & given.checked.members()),
       forms_quorums(given.target.program.records.size()) {
+  if (setting.keeps_story) narrator.emplace(setting.checked, setting.target.instance, true);
   const ObjectEntry* object = setting.tables.deployment.object(setting.target.instance);
   if (faulty.empty() || (object != nullptr && !object->is_byzantine())) return;
   if (object != nullptr) clients = object->clients;
@@ -118,6 +119,8 @@ void Execution::perform_at(NodeId id, const Action& action) {
         message.received.erase(id);
       }
       if (context_.correct.contains(id)) monitor_.on_crash(id);
+      if (context_.narrator && context_.correct.contains(id) && !violation_)
+        events_.push_back(std::make_shared<const NodeEvent>(NodeEvent{id}));
       own->start(context_.prng, effects);
       break;
   }
@@ -203,7 +206,19 @@ void Execution::sign(Certificate& certificate) {
   }
 }
 
+void Execution::keep_firings(NodeId id, const Effects& effects) {
+  if (!context_.narrator) return;
+  std::vector<NodeOutput::Noted> notes;
+  for (const Effect& effect : effects) {
+    if (const auto* note = std::get_if<Note>(&effect))
+      notes.push_back({context_.setting.target.instance, *note});
+  }
+  for (ProgramNarrator::Firing& firing : context_.narrator->take_firings(node(id).role(), notes))
+    events_.push_back(std::make_shared<const NodeEvent>(NodeEvent{id, std::move(firing)}));
+}
+
 void Execution::check(NodeId id, const Effects& effects) {
+  keep_firings(id, effects);
   const CheckedProgram& program = context_.setting.checked;
   for (const RoleEvent& event : take_role_events(node(id).role())) {
     ++context_.firings;

@@ -12,6 +12,7 @@
 
 #include "apps/lab/byzantine/record_forger.h"
 #include "apps/lab/program/property_monitor.h"
+#include "apps/lab/run/program_narrator.h"
 #include "apps/lab/steering/steered_node.h"
 
 namespace parley::steering {
@@ -34,7 +35,8 @@ struct Context {
   NodeSet correct;                      ///< Without the clients.
   std::vector<PrincipalId> identities;  ///< By node.
   std::map<PrincipalId, RoleMachine> initial;
-  std::vector<bool> forms_quorums;  ///< By record type: some pattern counts its issuers.
+  std::vector<bool> forms_quorums;          ///< By record type: some pattern counts its issuers.
+  std::optional<ProgramNarrator> narrator;  ///< With Setting::keeps_story.
   std::uint64_t machine_steps = 0;
   std::uint64_t firings = 0;
   std::uint64_t inputs_offered = 0;
@@ -72,6 +74,12 @@ struct Action {
   SharedBytes arguments{};
 };
 
+/// A step of a node that follows the program.
+struct NodeEvent {
+  NodeId node{};
+  std::optional<ProgramNarrator::Firing> firing{};  ///< nullopt: a crash.
+};
+
 class Execution {
  public:
   /// Starts all nodes. `context` outlives the execution and its copies.
@@ -88,6 +96,8 @@ class Execution {
   const SteeredNode& node(NodeId id) const { return *nodes_[id.value]; }
   const std::vector<Message>& messages() const { return messages_; }
   const std::vector<Action>& actions() const { return actions_; }
+  /// Up to the violation. They are kept only with Setting::keeps_story.
+  const std::vector<std::shared_ptr<const NodeEvent>>& events() const { return events_; }
   /// Set if the latest action delivered a lie, other than a vote, that made a correct node write.
   std::optional<StatementType> believed_lie() const { return believed_lie_; }
   const ProgramState& state() const { return monitor_.state(); }
@@ -96,6 +106,7 @@ class Execution {
  private:
   void perform_at(NodeId id, const Action& action);
   void take_effects(NodeId id, Effects& effects);
+  void keep_firings(NodeId id, const Effects& effects);
   void check(NodeId id, const Effects& effects);
   void check_executed_calls(NodeId id);
   void sign(Certificate& certificate);
@@ -105,6 +116,7 @@ class Execution {
   std::vector<std::shared_ptr<SteeredNode>> nodes_;
   std::vector<Message> messages_;
   std::vector<Action> actions_;
+  std::vector<std::shared_ptr<const NodeEvent>> events_;
   PropertyMonitor monitor_;
   std::vector<std::pair<NodeId, SharedBytes>> executed_;  ///< Who executed each call first.
   std::optional<StatementType> believed_lie_;

@@ -68,4 +68,22 @@ std::string schedule_text(const Context& context, const Execution& execution) {
   return text;
 }
 
+std::vector<mommie::check::StoryStep> schedule_story(const Context& context,
+                                                     const Execution& execution) {
+  ProgramNarrator narrator = context.narrator.value();
+  for (const Message& message : execution.messages())
+    narrator.learn(message.statement->record.type, message.statement->bytes);
+  std::vector<mommie::check::StoryStep> steps;
+  for (const std::shared_ptr<const NodeEvent>& event : execution.events()) {
+    if (!event->firing) {
+      steps.push_back({.member = context.setting.checked.principals()[event->node.value],
+                       .title = "crashes and restarts",
+                       .changes = narrator.crash(event->node)});
+    } else if (auto step = narrator.describe(event->node, *event->firing)) {
+      steps.push_back(*std::move(step));
+    }
+  }
+  return steps;
+}
+
 }  // namespace parley::steering

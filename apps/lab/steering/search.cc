@@ -76,8 +76,9 @@ class Search {
       keep_if_new(position, false);
     }
     outcome_.violation = position.execution.violation();
-    if (outcome_.violation)
-      outcome_.violation->message += schedule_text(context_, position.execution);
+    if (!outcome_.violation) return;
+    outcome_.violation->message += schedule_text(context_, position.execution);
+    if (context_.narrator) outcome_.story = schedule_story(context_, position.execution);
   }
 
   /// Short schedules are preferred, but the shortest one may be a dead end.

@@ -12,6 +12,7 @@
 
 #include "apps/checkers/invariants.h"
 #include "apps/lab/byzantine/targets.h"
+#include "apps/lab/check/story_step.h"
 #include "apps/lab/program/checked_program.h"
 #include "apps/lab/world/invented_inputs.h"
 
@@ -27,13 +28,15 @@ struct Setting {
   std::uint64_t seed = 0;
   std::uint32_t steps = 0;  ///< As ByzantinePlan::steer_steps.
   const std::function<bool()>& interrupt;
+  bool keeps_story = false;  ///< For Outcome::story. It does not change the search.
 };
 
 struct Outcome {
   std::uint64_t rounds = 0;
   std::uint64_t machine_steps = 0;
-  std::uint64_t inputs_offered = 0;      ///< From Setting::inputs.
-  std::optional<Violation> violation{};  ///< Its message ends with the schedule.
+  std::uint64_t inputs_offered = 0;               ///< From Setting::inputs.
+  std::optional<Violation> violation{};           ///< Its message ends with the schedule.
+  std::vector<mommie::check::StoryStep> story{};  ///< The steps that lead to the violation.
   bool is_interrupted = false;
 };
 

@@ -25,11 +25,8 @@ Diagram diagram_of(const RunReport& run, const std::string& command) {
   diagram.ending = fmt::format("{}: {}", run.violation->invariant, message);
   diagram.is_failure = true;
   diagram.title = fmt::format("seed {}: {} is violated", run.seed, run.violation->invariant);
-  if (!run.story->has_violation) {
-    diagram.remarks.emplace_back(
-        "The diagram shows the random run, which has no violation. The behaviour steer then found "
-        "one in a search of its own, which the text at the end describes.");
-  }
+  if (run.story->is_steered)
+    diagram.remarks.back() = "The behaviour steer chose this order of steps, which has no clock.";
   return diagram;
 }
 

@@ -51,6 +51,20 @@ MISTAKES = [
     Mistake("tendermint", "no lock", 3, "lockedRound <= since OR locked == SOME(v)", "TRUE"),
 ]
 
+# Two quorums of three among five nodes may share only the Byzantine member.
+SMALL_QUORUMS = """PROGRAM Small;
+CONSTANT Set<Principal> N;
+RECORD Vote { Bool yes; }
+ROLE Node : N {
+  VAR Bool voted = FALSE;
+  VAR Set<Bool> result = {};
+  INPUT vote(Bool yes);
+  WHEN INPUT vote(yes) WHERE NOT voted @@{ voted <- TRUE; PUBLISH [ME, N, NOONE] Vote(yes); @@}
+  WHEN [N >= 3, ME, NOONE] Vote v WHERE result == {} @@{ result <- {v.yes}; @@}
+}
+INVARIANT Agreement == CARD({r : n IN N MINUS FAULTY, r IN Node[n].result}) <= 1;
+"""
+
 
 def deploy(mistake: Mistake, folder: Path) -> Path:
     """Writes the program with the mistake, and returns a deployment that interprets it."""
@@ -91,6 +105,23 @@ def find(parley: str, deployment: Path, hint: int | None) -> str | None:
     return None
 
 
+def draws_the_steered_run(parley: str, folder: Path) -> bool:
+    """Whether --html shows both results, although the seed's random run has only one."""
+    (folder / "small.mommie").write_text(SMALL_QUORUMS)
+    deployment, page = folder / "small.toml", folder / "small.html"
+    deployment.write_text(
+        'schema = 1\n[deployment]\nname = "small"\ndata_dir = "var"\n[principals]\n'
+        + "".join(f'n{i} = {{ address = "127.0.0.1:700{i}" }}\n' for i in range(1, 6))
+        + '[[authentication]]\nbetween = "* <-> *"\nmechanisms = ["hmac_sha256"]\n[[program]]\n'
+        'name = "small"\nsource = "small.mommie"\nconstants = { N = "*" }\nstore = "journal"\n')
+    simulate(parley, deployment, "--behaviours=steer", "--faults=none", "--seeds=30", "-j1",
+             f"--html={page}")
+    text = page.read_text()
+    results = set(re.findall(r"result: \{\} -\S+ \{(\w+)\}", text))
+    print(f"the diagram of a steered violation has the results {sorted(results)}")
+    return results == {"TRUE", "FALSE"} and "The behaviour steer chose" in text
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("parley")
@@ -107,6 +138,7 @@ def main() -> int:
             seconds = os.times().children_user - began
             print(f"{mistake.program}, {mistake.name}: {found or 'NOT FOUND'}, {seconds:.1f} s")
             failed |= found is None
+        failed |= not draws_the_steered_run(options.parley, Path(scratch))
     for name, seed in {mistake.program: mistake.seed for mistake in MISTAKES}.items():
         report = simulate(options.parley, HERE / f"{name}.toml", f"--seed={seed}", *ADVERSARY_ONLY)
         rounds = report["behaviours"][0]["actions"]
