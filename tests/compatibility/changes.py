@@ -128,6 +128,8 @@ class ProofTest(HostsTest):
     def test_a_new_file_meets_the_assumptions_or_is_told_what_is_not_checked(self) -> None:
         self.put("trip.ado", TRIP.replace("Nat SEATS", "0..9 SEATS"))
         self.put("wide.ado", TRIP)
+        self.put("mint.ado", "CONSTANT Nat REWARD = 5;\nADO Mint { shared Nat n := 0; "
+                 "method mint() { n := n + REWARD; } INVARIANT Natural == n >= 0; }")
         self.put("tally.mommie", TALLY + "ASSUME CARD(FAULTY) < LIMIT;")
         trip, single = legs(2, 2) + dapp("Trip"), dapp("Single", "leg = 'back'")
         wide = legs(2, 10, "wide.ado")
@@ -144,6 +146,8 @@ class ProofTest(HostsTest):
             (legs(2, 2**62, "wide.ado"), [], 78, "object 'back': arithmetic on its constants"),
             (table("box", "{ source = 'trip.ado', ado = 'Box[Nat]' }", store="memory"), [], 0,
              r"(?s)instance Box\[Nat\].*no node restarts"),
+            (table("mint", "{ source = 'mint.ado', REWARD = 4000000000 }"), [], 0,
+             "line 2 of .*mint.ado does not overflow, although this file gives it a constant"),
             (tally(1), [], 0, "its ASSUME lines about FAULTY hold"),
             (tally(0), [], 78, "even if no member is faulty"),
             (tally(2**62), [], 78, "program 'tally': arithmetic on its constants"),

@@ -216,6 +216,7 @@ UNDEFINED = [
     (QUEUE + on_input("q <- APPEND(q, k); x <- SUM(q);"), "", "overflows"),
     (on_input("x <- (k MOD 1000) * 2000000000 * 2000000000 * 2;"), "", "overflows"),
     (on_input("x <- 2000000000 * 2000000000 * 4;"), "", "overflows"),
+    (on_input("x <- x + 1000000000 * 1000000000;"), "", "overflows"),
     (on_input("x <- x + x + 1;"), "", "overflows"),
     ("WHEN [p: N == 1, ME, NOONE] Vote v @@{ x <- v.value + 1; @@}", "BYZANTINE <= 1;",
      "overflows"),

@@ -202,6 +202,18 @@ class ProverTest(unittest.TestCase):
                 if status == 0:
                     self.assertIn("example.mommie:8:", report["assumptions"][-1])
 
+    def test_a_large_constant_makes_no_counter(self) -> None:
+        large = "CONSTANT Nat C = 900000000000000000;"
+        for declarations, body, status in (
+                ("CONSTANT Nat C = 5;", "x <- x + C;", 0), (large, "x <- x + C;", 1),
+                (large + "DEFINE D == C DIV 2;", "Nat d <- D; x <- x + d;", 1),
+                (large + "DEFINE D == C + 1;", "IF x < D + 1 { x <- x + 1; }", 0),
+                (large, "IF x < 7 AND C < 100 { x <- x + C; }", 0)):
+            with self.subTest(declarations + body):
+                code, report = prove(self.write(cases.on_input(body), "TRUE", declarations))
+                self.assertEqual(code, status, report)
+                self.assertTrue(all("overflows" in one["undefined"] for one in report["failures"]))
+
     def test_constructs_mean_what_they_mean_to_the_checker(self) -> None:
         for case in cases.CONSTRUCTS:
             for claim, expected in ((case.right, 0), (case.wrong, 1)):

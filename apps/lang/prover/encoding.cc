@@ -3,8 +3,8 @@
 
 #include <algorithm>
 
+#include "apps/lang/mommie/overflow.h"
 #include "apps/lang/mommie/walk.h"
-#include "apps/lang/prover/overflow.h"
 
 namespace parley::mommie::prover {
 namespace {
@@ -65,7 +65,7 @@ std::map<CellId, Cell> declare_cells(Program& program) {
 Encoding::Encoding(Program source, UniverseSize size)
     : program(std::move(source)),
       has_byzantine(expects_byzantine(program)),
-      risks(overflow_risks(program, has_byzantine)),
+      risks(overflow_risks(program, declared_constants(program), has_byzantine)),
       universe(program, size),
       cells(declare_cells(program)) {
   const Type principals{.kind = TypeKind::Set, .arguments = {{.kind = TypeKind::Principal}}};

@@ -44,7 +44,7 @@ struct Encoding {
   Program program;  ///< With further records, for the members of the cells.
   bool has_byzantine;
   bool is_model = is_generated_model(program);
-  std::set<SourceSpan> risks;  ///< See overflow.h.
+  std::set<SourceSpan> risks;  ///< See mommie/overflow.h.
   Term self = variable("Principal");
   Term me = variable("Principal");  ///< The principal that takes a step.
   Universe universe;

@@ -16,4 +16,9 @@ std::set<SourceSpan> constant_overflows(const mommie::Program& program,
                                         std::span<const mommie::Value> constants,
                                         std::span<const std::uint32_t> roles);
 
+/// The places in these roles that a proof takes for counters, although these constants are large.
+std::set<SourceSpan> counters_with_large_constants(const mommie::Program& program,
+                                                   std::span<const mommie::Value> constants,
+                                                   std::span<const std::uint32_t> roles);
+
 }  // namespace parley::proved

@@ -88,7 +88,15 @@ class AssumptionsReader {
 
   void check_arithmetic(const std::string& title, const mommie::Program& program,
                         const mommie::Constants& constants, std::span<const std::uint32_t> roles,
-                        const SourceUse& table) {
+                        const SourceUse& table, Subject& subject) {
+    for (const SourceSpan& place : counters_with_large_constants(program, constants, roles)) {
+      const std::string line =
+          "the arithmetic in line " + std::to_string(place.begin.line) + " of " +
+          mommie::file_of(program, place, reading_.program_sources[table.source - 1].name) +
+          " does not overflow, although this file gives it a constant of 2^31 or more (to have "
+          "that proved, make the value the constant's default)";
+      if (std::ranges::count(subject.unchecked, line) == 0) subject.unchecked.push_back(line);
+    }
     if (!computed_.insert(title).second) return;
     for (SourceSpan place : constant_overflows(program, constants, roles)) {
       place.source += table.source;
@@ -98,10 +106,10 @@ class AssumptionsReader {
     }
   }
 
-  void check_arithmetic_of_object(const std::string& name) {
+  void check_arithmetic_of_object(const std::string& name, Subject& subject) {
     const ado::ObjectDefinition& object = definition_of(name);
     check_arithmetic("object '" + name + '\'', object.module().program, object.constants(),
-                     {&object.type().role, 1}, reading_.ado_uses.at(name));
+                     {&object.type().role, 1}, reading_.ado_uses.at(name), subject);
   }
 
   /// A store that is not durable has its own warning, and is fine as long as no node restarts.
@@ -147,7 +155,7 @@ class AssumptionsReader {
                     .parts = {{.objects = {use.object}}}};
     claims.describe_object(object.type().name, subject);
     if (!subject.claims.empty()) {
-      check_arithmetic_of_object(use.object);
+      check_arithmetic_of_object(use.object, subject);
       add_assumptions_of_parts(subject);
     }
     subjects_.push_back(std::move(subject));
@@ -177,8 +185,8 @@ class AssumptionsReader {
       std::vector<std::uint32_t> roles;
       for (const ado::Procedure& procedure : code.dapp().procedures)
         roles.push_back(procedure.role);
-      check_arithmetic(subject.title, code.program(), subject.constants, roles, table);
-      for (const std::string& object : objects) check_arithmetic_of_object(object);
+      check_arithmetic(subject.title, code.program(), subject.constants, roles, table, subject);
+      for (const std::string& object : objects) check_arithmetic_of_object(object, subject);
       check_constants_of_parts(entry, subject.title);
       check_other_writers(entry, objects, subject);
       add_assumptions_of_parts(subject);
@@ -281,7 +289,8 @@ class AssumptionsReader {
     const mommie::Program& program = *subject.program;
     std::vector<std::uint32_t> roles(program.roles.size());
     std::iota(roles.begin(), roles.end(), 0U);
-    check_arithmetic(read.user, program, subject.constants, roles, {read.source, read.place});
+    check_arithmetic(read.user, program, subject.constants, roles, {read.source, read.place},
+                     subject);
     for (const mommie::Expr& assumption : program.fault_assumptions) {
       if (ClaimEvaluator{program, subject.constants, {}}.holds_alone(assumption)) continue;
       SourceSpan place = assumption.span;

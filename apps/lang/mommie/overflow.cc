@@ -1,22 +1,54 @@
 // SPDX-License-Identifier: Apache-2.0
-#include "apps/lang/prover/overflow.h"
+#include "apps/lang/mommie/overflow.h"
 
 #include <algorithm>
 #include <map>
 #include <utility>
 
+#include "apps/lang/mommie/evaluate.h"
 #include "apps/lang/mommie/undefined.h"
 #include "apps/lang/mommie/walk.h"
 
-namespace parley::mommie::prover {
+namespace parley::mommie {
 namespace {
 
 enum class Magnitude : std::uint8_t { Fixed, Counter, Large };
 
+bool has_large_number(const Value& value) {
+  return value.number() / (std::int64_t{1} << 31) != 0 ||
+         std::ranges::any_of(value.list(), has_large_number);
+}
+
+/// Unlike least_value(), it takes the numbers that are nearest to 0.
+Value smallest_value(const Program& program, const Type& type) {
+  if (type.kind == TypeKind::Int) return Value{std::clamp<std::int64_t>(0, type.low, type.high)};
+  if (type.kind != TypeKind::Record) return least_value(program, type);
+  Value::List fields;
+  for (const Slot& field : program.records[type.index].fields)
+    fields.push_back(smallest_value(program, field.type));
+  return Value{std::move(fields)};
+}
+
+/// `is_called`: the expression is in a definition whose arguments are constant, and so are the
+/// names that it binds.
+bool reads_only_constants(const Program& program, const Expr& whole, bool is_called) {
+  constexpr Op of_state[] = {Op::Me,       Op::Variable, Op::VariableOf, Op::DefinitionOf,
+                             Op::External, Op::Choose,   Op::Faulty,     Op::Happened};
+  bool is_constant = true;
+  for_each_expression(whole, [&](const Expr& part) {
+    is_constant = is_constant && std::ranges::count(of_state, part.op) == 0 &&
+                  part.patterns.empty() && (is_called || part.op != Op::Local) &&
+                  (part.op != Op::Definition ||
+                   reads_only_constants(program, called_definition(program, part).value, true));
+  });
+  return is_constant;
+}
+
 /// Propagates magnitudes through variables, fields and local names, regardless of control flow.
 class MagnitudeFlow {
  public:
-  explicit MagnitudeFlow(const Program& program) : program_(program) {}
+  MagnitudeFlow(const Program& program, std::span<const Value> constants)
+      : program_(program), evaluator_(program, constants) {}
 
   std::set<SourceSpan> run(bool has_byzantine) {
     for (std::uint32_t i = 0; has_byzantine && i < program_.records.size(); ++i) {
@@ -57,7 +89,12 @@ class MagnitudeFlow {
 
   void visit(const Definition& definition) {
     frame_ = &definition.frame;
+    // The callers of a constant definition compute its value.
+    is_in_constant_ = definition.parameters_count == 0 &&
+                      definition.value.type.kind == TypeKind::Int &&
+                      depends_only_on_constants(program_, definition.value);
     raise({frame_, nowhere}, visit(definition.value));
+    is_in_constant_ = false;
   }
 
   void visit(const Role& role) {
@@ -97,7 +134,23 @@ class MagnitudeFlow {
     return result;
   }
 
+  /// A deployment computes the arithmetic on constants, so only its result counts as large.
   Magnitude visit(const Expr& expression) {
+    if (is_in_constant_ || (expression.type.kind != TypeKind::Int && expression.op != Op::Constant))
+      return visit_parts(expression);
+    const auto [entry, is_new] = constant_magnitudes_.try_emplace(&expression);
+    if (is_new && depends_only_on_constants(program_, expression)) {
+      const bool is_large = has_large_number(evaluator_.evaluate_alone(expression));
+      entry->second =
+          !evaluator_.take_undefined() && is_large ? Magnitude::Large : Magnitude::Fixed;
+    }
+    is_in_constant_ = entry->second.has_value();
+    const Magnitude parts = visit_parts(expression);
+    is_in_constant_ = false;
+    return std::max(parts, entry->second.value_or(Magnitude::Fixed));
+  }
+
+  Magnitude visit_parts(const Expr& expression) {
     Magnitude most = Magnitude::Fixed;
     for (const Binding& binding : expression.binders) {
       raise({frame_, binding.slot}, largest(binding.value));
@@ -121,7 +174,7 @@ class MagnitudeFlow {
                     Magnitude most) {
     switch (expression.op) {
       case Op::Literal:
-        return expression.value.number() / (std::int64_t{1} << 31) == 0 ? most : Magnitude::Large;
+        return has_large_number(expression.value) ? Magnitude::Large : most;
       case Op::Local:
         return places_[{frame_, expression.index}];
       case Op::Variable:
@@ -169,6 +222,10 @@ class MagnitudeFlow {
   }
 
   const Program& program_;
+  Evaluator evaluator_;
+  /// Empty for an expression that is not constant.
+  std::map<const Expr*, std::optional<Magnitude>> constant_magnitudes_;
+  bool is_in_constant_ = false;
   const Role* role_ = nullptr;
   const Frame* frame_ = nullptr;
   std::map<Place, Magnitude> places_;
@@ -178,8 +235,26 @@ class MagnitudeFlow {
 
 }  // namespace
 
-std::set<SourceSpan> overflow_risks(const Program& program, bool has_byzantine) {
-  return MagnitudeFlow{program}.run(has_byzantine);
+std::vector<Value> declared_constants(const Program& program) {
+  std::vector<Value> values;
+  values.reserve(program.constants.size());
+  for (const Constant& constant : program.constants)
+    values.push_back(smallest_value(program, constant.type));
+  Evaluator evaluator{program, values};
+  for (std::size_t i = 0; i < values.size(); ++i) {
+    if (const auto& given = program.constants[i].value)
+      values[i] = evaluator.evaluate_alone(*given);
+  }
+  return values;
 }
 
-}  // namespace parley::mommie::prover
+bool depends_only_on_constants(const Program& program, const Expr& expression) {
+  return reads_only_constants(program, expression, false);
+}
+
+std::set<SourceSpan> overflow_risks(const Program& program, std::span<const Value> constants,
+                                    bool has_byzantine) {
+  return MagnitudeFlow{program, constants}.run(has_byzantine);
+}
+
+}  // namespace parley::mommie
