@@ -244,11 +244,21 @@ class ProverTest(unittest.TestCase):
                     self.assertEqual(done.returncode != 0, assumption in cases.VIOLATED, done)
                     self.assertIn("ASSUME", done.stdout + done.stderr)
 
-    def test_an_undecided_proof_names_a_cause(self) -> None:
+    def test_an_undecided_proof_names_a_cause_and_a_next_step(self) -> None:
         role = "VAR Set<Nat> s = {};" + cases.on_input("s <- {k} UNION s; x <- CARD(s MINUS {0});")
         status, report = prove(self.write(role, "X(n) <= CARD(Node[n].s)"))
         self.assertEqual(status, 3, report)
         self.assertIn("the prover only approximates the CARD in line 8", report["causes"])
+        self.assertEqual(report["missing_assumptions"], [])
+        claim = "X(n) >= 0 AND (Q > 0 OR\n  X(n) <= CARD(Node[n].s)) AND R >= 0"
+        constants = "CONSTANT Nat R = 1, Q = 1;"
+        done = run(PROGRAMS / "parley", "prove", self.write(role, claim, constants))
+        self.assertEqual(done.returncode, 3, done)
+        self.assertEqual(re.findall(r"at \S+mommie:(\d+):\d+: \(?(.*?s\))", done.stdout),
+                         [("12", "Q > 0 OR X(n) <= CARD(Node[n].s)")])
+        advice = done.stdout.splitlines()[-1]
+        self.assertEqual(advice, "ASSUME Q >= 1;")
+        self.assertEqual(prove(self.write(role, claim, constants + advice))[0], 0)
 
     def test_undefined_expressions_prevent_a_proof(self) -> None:
         for role, limits, reason in cases.UNDEFINED:

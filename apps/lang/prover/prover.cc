@@ -4,7 +4,10 @@
 #include <algorithm>
 #include <array>
 #include <numeric>
+#include <span>
+#include <tuple>
 
+#include "apps/lang/prover/conjuncts.h"
 #include "apps/lang/prover/counterexample.h"
 
 namespace parley::mommie::prover {
@@ -13,6 +16,8 @@ namespace {
 /// About a tenth of a second.
 constexpr std::uint32_t brief_effort = 300'000;
 constexpr std::size_t few_premises_max = 10;
+/// Each further one would delay the report by seconds.
+constexpr std::size_t explained_goals_max = 4;
 
 /// A round tries to prove the open goals, and then looks for a counterexample in small universes.
 struct Round {
@@ -87,8 +92,7 @@ class Prover {
   }
 
   Verdict decide() {
-    const std::vector<Proposal> proposals =
-        system_.encoding.quorums.proposals(system_.encoding.faulty);
+    proposals_ = system_.encoding.quorums.proposals(system_.encoding.faulty);
     axioms_ = system_.encoding.counting.axioms();
     if (!has_instance()) {
       if (solver_.refutes(about_constants(truth(true)), {brief_effort}, "the assumptions"))
@@ -96,7 +100,7 @@ class Prover {
       report_.reason = "no constants that satisfy the assumptions were found";
       return Verdict::Undecided;
     }
-    derive(proposals);
+    derive(proposals_);
     derive(system_.encoding.counting.proposals());
     infer_routine_lemmas();
     for (const Round& round : proof_rounds) {
@@ -111,6 +115,7 @@ class Prover {
     for (const Goal& goal : open_) report_.failures.push_back(describe(goal));
     if (!open_.empty()) {
       if (solver_.failure().empty()) list_causes();
+      if (solver_.failure().empty() && options_.only_rounds == 0) find_next_step();
       return Verdict::Undecided;
     }
     for (const Step& step : system_.steps) {
@@ -145,6 +150,73 @@ class Prover {
           "statements than it tries");
     }
     report_.causes.assign(causes.begin(), causes.end());
+  }
+
+  void find_next_step() {
+    solver_.stop_recording();
+    for (std::size_t i = 0; i < std::min(open_.size(), explained_goals_max); ++i) {
+      const Goal& goal = open_[i];
+      if (goal.property == nowhere) continue;
+      const std::vector<Conjunct> parts = conjuncts_in(program_.properties[goal.property].parts[0]);
+      for (const Conjunct& part : parts) {
+        if (part.span.somewhere() &&
+            (parts.size() == 1 || !holds_easily(goal, system_.conclusion(goal, part.claim))))
+          report_.failures[i].conjuncts.push_back(part.span);
+      }
+    }
+    const std::vector<std::pair<std::string, Term>> conditions = against_degenerate_constants();
+    std::vector<std::string> texts;
+    Terms together;
+    for (const auto& [text, condition] : conditions) {
+      if (would_close_goals(condition)) {
+        report_.missing_assumptions = {text};
+        return;
+      }
+      texts.push_back(text);
+      together.push_back(condition);
+    }
+    if (together.size() > 1 && would_close_goals(all(together)))
+      report_.missing_assumptions = texts;
+  }
+
+  bool holds_easily(const Goal& goal, const Term& part) {
+    return std::ranges::any_of(std::span{proof_rounds}.first(2), [&](const Round& round) {
+      return holds(goal, part, round.effort, goal.step != initial_step);
+    });
+  }
+
+  /// An author seldom thinks of a quorum of 0 or of an empty role. A lemma may be false or hard to
+  /// prove for those, although no step can show it.
+  std::vector<std::pair<std::string, Term>> against_degenerate_constants() {
+    std::vector<std::pair<std::string, Term>> conditions;
+    for (std::size_t i = 0; i < program_.constants.size(); ++i) {
+      const Constant& constant = program_.constants[i];
+      const Symbolic& value = system_.encoding.constants[i];
+      if (constant.type.kind == TypeKind::Int)
+        conditions.emplace_back(constant.name + " >= 1", less(number(0), value.term));
+      if (constant.type.kind == TypeKind::Set && !system_.encoding.is_model)
+        conditions.emplace_back(constant.name + " != {}", has_members(value));
+    }
+    std::erase_if(conditions, [&](const auto& one) { return is_excluded(negation(one.second)); });
+    return conditions;
+  }
+
+  bool is_excluded(const Term& condition) {
+    return solver_.refutes(about_constants(condition), {brief_effort}, "the constants");
+  }
+
+  bool would_close_goals(const Term& condition) {
+    if (is_excluded(condition)) return false;
+    const auto saved = std::tuple{system_.assumptions, axioms_, report_.axioms};
+    system_.assumptions = all({system_.assumptions, condition});
+    derive(proposals_);
+    derive(system_.encoding.counting.proposals());
+    const bool closes = std::ranges::all_of(open_, [&](const Goal& goal) {
+      return std::ranges::all_of(goal.parts,
+                                 [&](const Term& part) { return holds_easily(goal, part); });
+    });
+    std::tie(system_.assumptions, axioms_, report_.axioms) = saved;
+    return closes;
   }
 
   /// Whether some constants satisfy the assumptions. Otherwise everything could be proved.
@@ -400,7 +472,8 @@ class Prover {
   TransitionSystem system_;
   std::vector<Goal> open_;
   Solver solver_;
-  std::vector<Axiom> axioms_;  ///< They hold in every state, reachable or not.
+  std::vector<Proposal> proposals_;  ///< About quorums.
+  std::vector<Axiom> axioms_;        ///< They hold in every state, reachable or not.
   std::vector<std::size_t> routine_;
   std::vector<Axiom> routine_axioms_;
 };

@@ -43,6 +43,7 @@ struct FailedGoal {
   SourceSpan step_span{};
   std::optional<Counterexample> counterexample{};  ///< Without one, the goal is undecided.
   bool is_overflow = false;
+  std::vector<SourceSpan> conjuncts{};  ///< Those of the property that are undecided.
 };
 
 enum class Verdict : std::uint8_t { Proved, NotInductive, Undecided, Unsupported, Contradictory };
@@ -53,6 +54,8 @@ struct ProofReport {
   std::vector<std::uint32_t> properties{};  ///< Those that the verdict is about.
   std::vector<FailedGoal> failures{};
   std::vector<std::string> causes{};  ///< What may have kept the goals undecided.
+  /// Conditions on the constants, such as `Q >= 1`, with which the undecided goals are proved.
+  std::vector<std::string> missing_assumptions{};
   std::map<SourceSpan, std::string> unsupported{};
   bool has_byzantine = false;
   std::vector<SourceSpan> counters{};  ///< The arithmetic that is assumed not to overflow.

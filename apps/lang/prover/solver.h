@@ -27,6 +27,8 @@ class Solver {
   /// Whether the query is unsatisfiable. If so, it becomes part of the proof.
   bool refutes(const Query& query, const Effort& effort, const std::string& title);
   void record(const Query& query, const std::string& title);
+  /// Later queries only explain a failure, and may assume more than the program does.
+  void stop_recording() { is_recording_ = false; }
 
   /// The observed values of the latest query. An enumerator is its position, and TRUE is 1.
   const std::vector<std::string>& values() const { return values_; }
@@ -40,6 +42,7 @@ class Solver {
   std::vector<std::string> values_;
   std::string failure_;
   bool has_abandoned_query_ = false;
+  bool is_recording_ = true;
   std::size_t recorded_count_ = 0;
 };
 

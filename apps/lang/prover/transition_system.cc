@@ -64,15 +64,25 @@ TransitionSystem::TransitionSystem(const Program& program,
   }
 }
 
+Translator TransitionSystem::translator_after(std::size_t step, std::uint32_t property) {
+  const bool is_of_steps = encoding.program.properties[property].kind == PropertyKind::Step;
+  Translator translator{encoding, is_of_steps ? encoding.before : steps[step].after};
+  translator.next = &steps[step].after;
+  translator.path.push_back(steps[step].guard);
+  return translator;
+}
+
+Term TransitionSystem::conclusion(const Goal& goal, const Expr& part) {
+  return translator_after(goal.step, goal.property).formula(part);
+}
+
 Term TransitionSystem::conclusion(std::size_t step, std::uint32_t property) {
   Term& result = conclusions_[{step, property}];
   if (result) return result;
   const Property& declared = encoding.program.properties[property];
   const bool is_of_steps = declared.kind == PropertyKind::Step;
   if (is_of_steps && step == initial_step) return result = truth(true);
-  Translator translator{encoding, is_of_steps ? encoding.before : steps[step].after};
-  translator.next = &steps[step].after;
-  translator.path.push_back(steps[step].guard);
+  Translator translator = translator_after(step, property);
   result = translator.formula(declared.parts[0]);
   if (is_of_steps) add_obligations(translator.obligations, steps[step].obligations);
   return result;

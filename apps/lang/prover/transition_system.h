@@ -32,6 +32,8 @@ class TransitionSystem {
   /// The formula that is satisfiable exactly if the goal fails.
   Term violation(const Goal& goal);
   Term violation(const Goal& goal, const Term& part) const;
+  /// What the goal claims if its property is replaced by a part of it.
+  Term conclusion(const Goal& goal, const Expr& part);
   /// The goals that are not true by their form. Afterwards the encoding has all axioms and
   /// refusals.
   std::vector<Goal> goals();
@@ -47,6 +49,7 @@ class TransitionSystem {
 
  private:
   Term conclusion(std::size_t step, std::uint32_t property);
+  Translator translator_after(std::size_t step, std::uint32_t property);
 
   std::map<std::uint32_t, Term> premises_;
   std::map<std::pair<std::size_t, std::uint32_t>, Term> conclusions_;

@@ -2,6 +2,7 @@
 #include "apps/parley/proving/proof_report.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include <algorithm>
 
@@ -86,6 +87,39 @@ std::string overflow_hint(const mommie::prover::ProofReport& report) {
              : "If the numbers stay small in practice, add --assume-no-overflow.\n";
 }
 
+/// "FILE:LINE:COLUMN: text" for each open conjunct, with the text in one line.
+std::vector<std::string> open_conjuncts(const ProofResult& result, const FailedGoal& goal) {
+  const std::vector<SourceText> files = split_files(result.source);
+  std::vector<std::string> lines;
+  for (const SourceSpan& span : goal.conjuncts) {
+    std::string text = fmt::format("{}:{}: ", proof_place(result, span), span.begin.column);
+    SourcePlace place{1, 0};
+    for (const char byte : files[span.source < files.size() ? span.source : 0].text) {
+      if ((byte & 0xC0) != 0x80) ++place.column;
+      const bool is_space = byte == ' ' || byte == '\t' || byte == '\r' || byte == '\n';
+      if (span.begin <= place && place < span.end && !(is_space && text.back() == ' '))
+        text += is_space ? ' ' : byte;
+      if (byte == '\n') place = {place.line + 1, 0};
+    }
+    lines.push_back(std::move(text));
+  }
+  return lines;
+}
+
+std::string undecided_advice(const ProofResult& result) {
+  const mommie::prover::ProofReport& report = result.report;
+  if (!report.missing_assumptions.empty()) {
+    const std::string condition = fmt::format("{}", fmt::join(report.missing_assumptions, " AND "));
+    return "The open goals are proved if " + condition + ". If no deployment needs other values, " +
+           (is_of_model(result) ? "narrow the types of the constants.\n"
+                                : "add:\nASSUME " + condition + ";\n");
+  }
+  if (report.causes.empty()) return "";
+  return is_of_model(result)
+             ? "Split a property into smaller lemmas.\n"
+             : "Split a property into smaller lemmas, or name those that it needs with USING.\n";
+}
+
 std::string not_inductive_text(const ProofResult& result) {
   const FailedGoal& goal = result.report.failures.front();
   const mommie::prover::Counterexample& example = *goal.counterexample;
@@ -133,18 +167,15 @@ std::string proof_as_text(const ProofResult& result, bool verbose) {
     return not_inductive_text(result) + overflow_hint(report) + (verbose ? details : "");
   if (report.verdict == ProofVerdict::Undecided) {
     std::vector<std::string> goals;
-    goals.reserve(report.failures.size());
-    for (const FailedGoal& goal : report.failures) goals.push_back("whether " + goal_text(goal));
+    for (const FailedGoal& goal : report.failures) {
+      goals.push_back("whether " + goal_text(goal));
+      for (const std::string& line : open_conjuncts(result, goal)) goals.push_back("  at " + line);
+    }
     return "undecided: " +
            (report.reason.empty() ? "the solver found neither a proof nor a small counterexample"
                                   : printable(report.reason)) +
            '\n' + proof_section("open", goals) + proof_section("cause", report.causes) + details +
-           overflow_hint(report) +
-           (report.causes.empty() ? ""
-            : is_of_model(result)
-                ? "Split a property into smaller lemmas.\n"
-                : "Split a property into smaller lemmas, or name those that it needs "
-                  "with USING.\n");
+           overflow_hint(report) + undecided_advice(result);
   }
   const std::string invariants = comma_separated(covered_names(result, false));
   return fmt::format("proved: {} of {}, for all constants that satisfy the assumptions\n",
@@ -163,6 +194,7 @@ std::string proof_as_json(const ProofResult& result) {
   JsonWriter out;
   out.begin_object().key("verdict").text(verdict).key("program").text(result.program.name);
   out.key("reason").text(report.reason).key("causes").texts(report.causes);
+  out.key("missing_assumptions").texts(report.missing_assumptions);
   out.key("invariants").texts(covered_names(result, false));
   out.key("lemmas").texts(covered_names(result, true));
   out.key("not_covered").texts(uncovered_names(result));
@@ -173,6 +205,7 @@ std::string proof_as_json(const ProofResult& result) {
   for (const FailedGoal& goal : report.failures) {
     out.begin_object().key("property").text(goal.property).key("undefined").text(goal.fault);
     out.key("at").text(proof_place(result, goal.span)).key("step").text(goal.step);
+    out.key("conjuncts").texts(open_conjuncts(result, goal));
     if (const auto& example = goal.counterexample) {
       out.key("constants").texts(example->constants).key("before").texts(example->before);
       out.key("bindings").texts(example->bindings).key("after").texts(example->after);
