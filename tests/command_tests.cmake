@@ -170,6 +170,10 @@ parley_add_command_test(explore_proof explore 300
           ${CMAKE_CURRENT_SOURCE_DIR}/prover/prover_test.py ${CMAKE_BINARY_DIR}/bin
           ProverTest.test_examples_are_proved ProverTest.test_mistakes_have_counterexamples
   NEEDS parley)
+parley_add_command_test(explore_lemmas explore 900
+  COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/prover/search_test.py
+          ${CMAKE_BINARY_DIR}/bin
+  NEEDS parley)
 parley_add_command_test(conformance_every_plugin conformance 600
   COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/conformance/every_plugin.sh ${CMAKE_BINARY_DIR}
   NEEDS parley every_plugin)

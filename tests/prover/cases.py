@@ -225,7 +225,7 @@ UNDEFINED = [
 # A role, a claim that is not inductive, further declarations, and a pattern for the report.
 REPORTS = [
     ("VAR Nat y = 0; WHEN [p: N == 1, ME, NOONE] Vote v @@{ y <- v.value; @@}"
-     + on_input("x <- y;"), "X(n) != 3",
+     + on_input("x <- y;"), "X(n) != 3 USING Heard",
      "LEMMA Heard == FORALL n IN N : Node[n].y == 0 OR "
      "PUBLISHED [N >= 1] Vote {{ value == Node[n].y; }};"
      "ROLE Voter : N { ON START @@{ PUBLISH [ME, N, NOONE] Vote(1); @@} }",

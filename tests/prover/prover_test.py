@@ -281,6 +281,16 @@ class ProverTest(unittest.TestCase):
                 self.assertEqual(done.returncode, 65, done.stdout)
                 self.assertRegex(done.stderr, rf"{code}.*\n.*example.mommie:{line}:")
 
+    def test_a_missing_lemma_is_found_and_printed(self) -> None:
+        file = self.write("VAR Nat y = 0;" + cases.on_input("x <- y; y <- k;"), "Node[n].x < 3")
+        done = run(PROGRAMS / "parley", "prove", file)
+        self.assertEqual(done.returncode, 0, done)
+        report, _, lemmas = done.stdout.partition(f"append them to {file}:\n")
+        self.assertIn("Node[n].y", lemmas)
+        file.write_text(file.read_text() + lemmas)
+        self.assertEqual(run(PROGRAMS / "parley", "prove", file).stdout.splitlines(),
+                         report.splitlines()[:-1])
+
     def test_lemmas_are_proved_and_checked_too(self) -> None:
         lemma = "LEMMA Zero == FORALL n IN N : X(n) == 0 USING Claim;"
         file = self.write(cases.on_input("x <- k;"), "X(n) == 0 USING Zero", lemma)

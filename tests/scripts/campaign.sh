@@ -29,6 +29,7 @@ verb_campaign() {
     proofs)
       ensure_packages cvc5
       PARLEY_PROOFS=${PARLEY_PROOFS:-2000} test_prover
+      PARLEY_PROOFS=${PARLEY_PROOFS:-300} /usr/bin/python3 -B tests/prover/search_test.py build/bin
       ;;
     hierarchy) campaign_hierarchy "${@:2}" ;;
     limits) campaign_limits "${@:2}" ;;

@@ -23,7 +23,8 @@ class ModelPrinter {
     const Program& program = encoding_.program;
     const Type principal{.kind = TypeKind::Principal};
     const Type principals{.kind = TypeKind::Set, .arguments = {principal}};
-    Counterexample result;
+    const UniverseSize& size = encoding_.universe.size();
+    Counterexample result{.principals_count = size.principals, .statements_count = size.statements};
     for (std::size_t i = 0; i < program.constants.size(); ++i) {
       if (encoding_.is_model && program.constants[i].type == principal) continue;
       result.constants.push_back(program.constants[i].name + " = " +

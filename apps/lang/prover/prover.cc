@@ -50,10 +50,6 @@ Typing typing_for(const Effort& effort) {
   return effort.builds_models ? Typing::Complete : Typing::Fields;
 }
 
-bool is_about_overflow(const Goal& goal) {
-  return goal.obligation.second == number_overflow || goal.obligation.second == range_overflow;
-}
-
 class Prover {
  public:
   Prover(const Program& program, const ProofOptions& options)
@@ -73,6 +69,8 @@ class Prover {
     if (report_.verdict == Verdict::Undecided && !solver_.failure().empty())
       report_.reason = solver_.failure();
     report_.queries_count = solver_.recorded_count();
+    report_.scripts = solver_.take_scripts();
+    report_.routine_positions = routine_;
     return std::move(report_);
   }
 

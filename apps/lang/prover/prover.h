@@ -17,8 +17,7 @@ struct ProofOptions {
   /// Runs a script in a scope of its own, and returns Z3's output, or as much as there is. An error
   /// ends the proof.
   std::function<Result<std::string>(const std::string& script)> run_solver;
-  /// Receives each script that the proof rests on. All of its answers must be "unsat".
-  std::function<void(const std::string& script)> keep_query{};
+  bool keeps_scripts = false;  ///< For ProofReport::scripts.
   /// The invariants to prove besides the lemmas; all if empty.
   std::vector<std::string> invariants{};
   /// Makes assumptions of all goals about the size of a number or of a range.
@@ -33,6 +32,9 @@ struct Counterexample {
   std::vector<std::string> before{};
   std::vector<std::string> bindings{};
   std::vector<std::string> after{};  ///< Only what differs.
+  /// The size of the universe in which it was found.
+  std::size_t principals_count = 0;
+  std::size_t statements_count = 0;
 };
 
 struct FailedGoal {
@@ -61,8 +63,11 @@ struct ProofReport {
   std::vector<SourceSpan> counters{};  ///< The arithmetic that is assumed not to overflow.
   std::vector<SourceSpan> ranges{};    ///< Those that are assumed to be short enough.
   std::vector<std::string> axioms{};   ///< Derived from the assumptions.
-  std::vector<std::string> routine_lemmas{};
   std::vector<std::string> dead_transitions{};
+  std::vector<std::string> routine_lemmas{};
+  std::vector<std::size_t> routine_positions{};  ///< Of the same, among the program's guesses.
+  /// What the proof rests on. All of their answers must be "unsat".
+  std::vector<std::string> scripts{};
   std::size_t queries_count = 0;
   std::size_t rounds_count = 0;  ///< Each round allows the solver more effort.
 };

@@ -69,8 +69,8 @@ bool Solver::refutes(const Query& query, const Effort& effort, const std::string
 void Solver::record(const Query& query, const std::string& title) {
   if (!is_recording_) return;
   recorded_count_ += query.answers_count();
-  if (options_.keep_query)
-    options_.keep_query("; " + title + "\n(set-logic ALL)\n" + query.script());
+  if (options_.keeps_scripts)
+    scripts_.push_back("; " + title + "\n(set-logic ALL)\n" + query.script());
 }
 
 }  // namespace parley::mommie::prover

@@ -36,10 +36,12 @@ class Solver {
   const std::string& failure() const { return failure_; }
   bool has_abandoned_query() const { return has_abandoned_query_; }
   std::size_t recorded_count() const { return recorded_count_; }
+  std::vector<std::string> take_scripts() { return std::move(scripts_); }
 
  private:
   const ProofOptions& options_;
   std::vector<std::string> values_;
+  std::vector<std::string> scripts_;
   std::string failure_;
   bool has_abandoned_query_ = false;
   bool is_recording_ = true;

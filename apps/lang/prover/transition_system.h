@@ -17,6 +17,10 @@ struct Goal {
   Terms parts{};
 };
 
+inline bool is_about_overflow(const Goal& goal) {
+  return goal.obligation.second == number_overflow || goal.obligation.second == range_overflow;
+}
+
 /// The ASSUME lines, and the types of the constants.
 Term translate_assumptions(Translator& translator);
 

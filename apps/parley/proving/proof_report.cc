@@ -120,6 +120,14 @@ std::string undecided_advice(const ProofResult& result) {
              : "Split a property into smaller lemmas, or name those that it needs with USING.\n";
 }
 
+std::string found_text(const ProofResult& result) {
+  if (result.found.empty()) return "";
+  return fmt::format(
+      "The prover found these lemmas. To repeat the proof without the search, append them to "
+      "{}:\n{}",
+      printable(result.source.name), fmt::join(result.found, ""));
+}
+
 std::string not_inductive_text(const ProofResult& result) {
   const FailedGoal& goal = result.report.failures.front();
   const mommie::prover::Counterexample& example = *goal.counterexample;
@@ -132,6 +140,7 @@ std::string not_inductive_text(const ProofResult& result) {
                     {goal.span.somewhere() ? line_with_place(result.source, goal.span) : ""}) +
       proof_section("constants", example.constants) + proof_section("before", example.before) +
       proof_section("step", step) + proof_section("after", example.after) +
+      proof_section("search", {result.search}) +
       "If this cannot happen, exclude it with a LEMMA about the state or " +
       (is_of_model(result) ? "a narrower type for the\n" : "an ASSUME about the\n") +
       "constants. Otherwise the program or the property is wrong.\n";
@@ -183,7 +192,8 @@ std::string proof_as_text(const ProofResult& result, bool verbose) {
          proof_section("lemmas", {comma_separated(covered_names(result, true))}) +
          proof_section("assumes", proof_assumptions(result)) + details +
          proof_section("never fires", {comma_separated(report.dead_transitions)}) +
-         proof_section("not covered", {comma_separated(uncovered_names(result))});
+         proof_section("not covered", {comma_separated(uncovered_names(result))}) +
+         found_text(result);
 }
 
 std::string proof_as_json(const ProofResult& result) {
@@ -197,6 +207,7 @@ std::string proof_as_json(const ProofResult& result) {
   out.key("missing_assumptions").texts(report.missing_assumptions);
   out.key("invariants").texts(covered_names(result, false));
   out.key("lemmas").texts(covered_names(result, true));
+  out.key("found").texts(result.found).key("search").text(result.search);
   out.key("not_covered").texts(uncovered_names(result));
   out.key("assumptions").texts(proof_assumptions(result));
   out.key("derived").texts(report.axioms).key("inferred").texts(report.routine_lemmas);

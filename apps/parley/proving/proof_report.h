@@ -15,6 +15,9 @@ struct ProofResult {
   /// What a generated model assumes, and the properties of its source that it lacks.
   std::vector<std::string> assumptions{};
   std::vector<std::string> uncovered{};
+  /// The declarations that the lemma search has added to the source for this proof.
+  std::vector<std::string> found{};
+  std::string search{};  ///< Why the search has found none, if it ran.
 };
 
 /// "Node.Win can violate OneLeader"

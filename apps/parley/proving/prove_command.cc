@@ -14,11 +14,13 @@
 #include "apps/host/startup/opened_deployment.h"
 #include "apps/lang/language.h"
 #include "apps/lang/mommie/compile.h"
+#include "apps/lang/prover/search/lemma_search.h"
 #include "apps/parley/language/source_file.h"
 #include "apps/parley/proving/ado_subjects.h"
 #include "apps/parley/proving/mutant_proofs.h"
 #include "apps/parley/proving/proof_diagram.h"
 #include "apps/parley/proving/proof_report.h"
+#include "apps/parley/proving/random_runs.h"
 #include "apps/parley/proving/z3_process.h"
 #include "apps/text/suggestion.h"
 #include "core/text/text.h"
@@ -82,6 +84,37 @@ void print_proofs(const std::vector<ProofResult>& results, bool is_ado,
   fmt::print("{}", request.json && is_ado ? '[' + text + "]\n" : text);
 }
 
+/// The proof with the lemmas that the search finds, or else `result` with the reason why there is
+/// none. The former refers to `found`.
+ProofResult with_found_lemmas(ProofResult result, const mommie::prover::ProofOptions& options,
+                              std::chrono::steady_clock::time_point deadline,
+                              mommie::prover::FoundLemmas& found) {
+  using mommie::prover::SearchEnd;
+  using std::chrono::steady_clock;
+  if (!mommie::prover::may_lack_lemmas(result.program, result.report)) return result;
+  const steady_clock::time_point now = steady_clock::now();
+  RandomRuns runs =
+      run_randomly(result.program, result.report.properties, now + (deadline - now) / 4);
+  if (!runs.violation.empty()) {
+    result.search = "no lemma can help, because a random run violates " + runs.violation;
+    return result;
+  }
+  found = mommie::prover::search_lemmas(result.source, result.program, result.report,
+                                        std::move(runs.states), options);
+  if (found.end == SearchEnd::Proved)
+    return {.program = found.program,
+            .source = found.source,
+            .report = found.report,
+            .found = found.declarations};
+  result.search =
+      found.end == SearchEnd::NoGuessHelps ? "no combination of the prover's own guesses is enough"
+      : steady_clock::now() >= deadline    ? "the search for lemmas reached --time-limit"
+      : result.program.tests.empty()
+          ? "the prover gave up its search for lemmas, which is faster if the program has a TEST"
+          : "the prover gave up its search for lemmas";
+  return result;
+}
+
 int prove_subjects(const std::vector<ProofSubject>& subjects, bool is_ado, const SourceText& source,
                    const ProveRequest& request) {
   const ChildReport version = run_child({request.z3, {"--version"}});
@@ -100,6 +133,7 @@ int prove_subjects(const std::vector<ProofSubject>& subjects, bool is_ado, const
     return output;
   };
   mommie::prover::ProofOptions options{.run_solver = run_solver,
+                                       .keeps_scripts = !request.queries.empty(),
                                        .assumes_no_overflow = request.assumes_no_overflow};
   std::size_t scripts_count = 0;
   bool are_written = true;
@@ -112,21 +146,20 @@ int prove_subjects(const std::vector<ProofSubject>& subjects, bool is_ado, const
                               error ? error.message() : "the folder is not empty"),
                   request.json);
     }
-    options.keep_query = [&](const std::string& script) {
-      const std::string file = fmt::format("{}/{:04}.smt2", request.queries, ++scripts_count);
-      are_written &= write_output_file(file, script).ok();
-    };
   }
   std::vector<ProofResult> results;
+  mommie::prover::FoundLemmas found;
   for (const auto& [model, invariants] : subjects) {
     options.invariants = invariants;
-    results.push_back({model.program,
-                       source,
-                       {.unsupported = model.refusals},
-                       model.assumptions,
-                       model.uncovered});
-    if (model.refusals.empty())
-      results.back().report = mommie::prover::prove(model.program, options);
+    ProofResult result{
+        model.program, source, {.unsupported = model.refusals}, model.assumptions, model.uncovered};
+    if (model.refusals.empty()) result.report = mommie::prover::prove(model.program, options);
+    results.push_back(is_ado ? std::move(result)
+                             : with_found_lemmas(std::move(result), options, z3.deadline(), found));
+    for (const std::string& script : results.back().report.scripts) {
+      const std::string file = fmt::format("{}/{:04}.smt2", request.queries, ++scripts_count);
+      are_written &= write_output_file(file, script).ok();
+    }
     if (!are_written)
       return fail(exit_code::io, "cannot write the queries to " + request.queries, request.json);
     if (refuse_proof(results.back(), request.json)) return exit_code::bad_source;

@@ -27,6 +27,7 @@ class Z3Process {
   /// Returns the output for the script, or as much as there is at its time limit. If the solver
   /// dies, a new one gets the script once more.
   Result<std::string> run(const std::string& script);
+  std::chrono::steady_clock::time_point deadline() const { return deadline_; }
 
  private:
   enum class Reply : std::uint8_t { Complete, Abandoned, Died };
