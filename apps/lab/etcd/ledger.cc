@@ -2,6 +2,7 @@
 #include "apps/lab/etcd/ledger.h"
 
 #include <array>
+#include <cstdlib>
 
 namespace parley::etcd_lab {
 namespace {
@@ -37,7 +38,10 @@ void Ledger::learn(const Change& change) {
   const Change& same_key = by_key_[change.key].try_emplace(change.revision, change).first->second;
   const Change& same_value =
       change.value ? by_value_.try_emplace(*change.value, change).first->second : change;
-  expect(Check::Revision, same_key == change && same_value == change, [&] {
+  // A recovery writes the keys of the survivor's uncommitted entries again, at a jump.
+  const bool is_rewritten = may_lose_writes_ && same_value.key == change.key &&
+                            std::abs(same_value.revision - change.revision) > jump_min;
+  expect(Check::Revision, same_key == change && (same_value == change || is_rewritten), [&] {
     return change.text() + " contradicts " + (same_key == change ? same_value : same_key).text();
   });
 }

@@ -3,6 +3,7 @@
 
 #include <fmt/format.h>
 
+#include "apps/service/handover/handover_object.h"
 #include "apps/service/object_status.h"
 #include "apps/service/partitions/session_partitions.h"
 #include "apps/text/quantity.h"
@@ -116,9 +117,12 @@ Result<SalvagedState> salvage_log(const Recovered& log, const Object& initial,
   replica.recover(log, std::make_shared<const Membership>(), effects);
   const EntryIndex commit = replica.commit();
   const EntryIndex last = replica.log().last();
+  const std::unique_ptr<Object> committed = replica.state().clone();
   if (!committed_only) replica.commit_to(last, effects, [](EntryIndex, const Bytes&) {});
   const LogTip taken{replica.log().position_at(replica.commit()).time, replica.commit()};
-  return SalvagedState{replica.state().clone(), salvage_notes(taken, commit, last)};
+  std::unique_ptr<Object> state = replica.state().clone();
+  HandoverObject::keep_uncommitted(*state, *committed);
+  return SalvagedState{std::move(state), salvage_notes(taken, commit, last)};
 }
 
 Result<SalvagedState> salvage_by_backend(const Recovered& log, const InstanceRoute& route,
@@ -137,9 +141,10 @@ Result<SalvagedState> salvage_by_backend(const Recovered& log, const InstanceRou
           dynamic_cast<const SalvageableBackend*>(backend_in(machine.get()))) {
     const std::uint64_t commit = replica->replica_status().committed;
     const LogTip tip = whole->log_tip();
-    return SalvagedState{
-        committed_only ? state->clone() : whole->state_at_tip(),
-        salvage_notes(committed_only ? LogTip{0, commit} : tip, commit, tip.index)};
+    std::unique_ptr<Object> taken = committed_only ? state->clone() : whole->state_at_tip();
+    HandoverObject::keep_uncommitted(*taken, *state);
+    return SalvagedState{std::move(taken), salvage_notes(committed_only ? LogTip{0, commit} : tip,
+                                                         commit, tip.index)};
   }
   return SalvagedState{
       state->clone(),

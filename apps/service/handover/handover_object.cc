@@ -83,6 +83,13 @@ std::unique_ptr<SessionObject> HandoverObject::plain_copy() const {
   return copy;
 }
 
+void HandoverObject::keep_uncommitted(Object& tip, const Object& committed) {
+  auto* const store = dynamic_cast<StoreObject*>(dynamic_cast<SessionObject&>(tip).inner_.get());
+  if (store == nullptr) return;
+  store->on_uncommitted_kept(
+      dynamic_cast<const StoreObject&>(dynamic_cast<const SessionObject&>(committed).inner()));
+}
+
 bool HandoverObject::reads_only(ByteView method) const {
   const std::optional<HandoverMethod> own = decode_handover_method(method);
   return own ? is_reading_step(own->step) : SessionObject::reads_only(method);

@@ -45,6 +45,8 @@ class HandoverObject final : public SessionObject {
   /// the part is too large. False: the cursor is invalid.
   static bool write_base_part(const SessionObject& base, ByteView cursor, std::uint64_t size,
                               Bytes& data, HandoverMutation mutation = HandoverMutation::None);
+  /// Call it for the state at the tip of a log, before that replaces the state of a lost majority.
+  static void keep_uncommitted(Object& tip, const Object& committed);
   /// What a successor has received so far; null before the first part and after the opening.
   const SessionObject* received() const { return status_.was_opened() ? nullptr : second_.get(); }
   /// Where the events of an opened successor begin. It is not valid after a later restore.

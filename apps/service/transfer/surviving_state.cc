@@ -47,6 +47,8 @@ SurvivingState::SurvivingState(const ServiceDriver& driver, InstanceId instance)
   std::unique_ptr<Object> at_tip;
   if (const SalvageableBackend* const backend = salvageable(driver, instance)) {
     at_tip = backend->state_at_tip();
+    PARLEY_ASSERT(copy != nullptr);
+    HandoverObject::keep_uncommitted(*at_tip, *copy);
     copy = dynamic_cast<const HandoverObject*>(at_tip.get());
   }
   PARLEY_ASSERT(copy != nullptr && copy->status().was_opened());

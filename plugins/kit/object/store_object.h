@@ -16,6 +16,9 @@ class StoreObject {
   /// All replicas call this at the same place in the log, and perhaps more than once. Counters
   /// that clients may have seen must not repeat afterwards.
   virtual void on_writes_lost() = 0;
+  /// This state has applied entries beyond `committed`, and will replace a lost majority's. That
+  /// majority may have logged other entries there, and have shown their counters to clients.
+  virtual void on_uncommitted_kept(const StoreObject& committed) = 0;
 
  protected:
   ~StoreObject() = default;

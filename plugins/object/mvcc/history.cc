@@ -158,9 +158,17 @@ void History::compact(std::int64_t revision) {
   bounds_.compacted = revision;
 }
 
-void History::jump_to(std::int64_t revision) {
+void History::jump_to(std::int64_t revision, std::int64_t kept_revision) {
   PARLEY_ASSERT(steps_ == 0 && revision > bounds_.revision);
+  std::vector<Version> moved;
+  for (Timeline at = since(Moment{kept_revision + 1}); at; at.next()) {
+    const Version* const current = find(at->key());
+    if (current != nullptr && current->moment() == at->moment()) moved.push_back(*at);
+  }
+  bounds_.revision = revision - 1;
+  for (const Version& each : moved) put(each.key(), each.value(), each.lease());
   bounds_.revision = revision;
+  steps_ = 0;
   compact(revision);
 }
 

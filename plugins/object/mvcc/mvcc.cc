@@ -95,6 +95,10 @@ void VersionedStore::on_writes_lost() {
   ++events_.sequence;
 }
 
+void VersionedStore::on_uncommitted_kept(const StoreObject& committed) {
+  state_.renumber_after(static_cast<const VersionedStore&>(committed).state_.history.revision());
+}
+
 std::uint64_t VersionedStore::logged_time_ms() const {
   return static_cast<std::uint64_t>(state_.leases.clock().logged_ms);
 }

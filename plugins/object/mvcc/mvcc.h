@@ -57,6 +57,7 @@ class VersionedStore final : public ManagedObject,
 
   bool adds_data(ByteView method) const override;
   void on_writes_lost() override;
+  void on_uncommitted_kept(const StoreObject& committed) override;
 
   EventCursor events_end() const override { return events_; }
   bool read_events(const EventCursor& cursor,

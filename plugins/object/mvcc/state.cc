@@ -32,8 +32,9 @@ void State::begin_method(std::uint64_t stamp) {
   leases.observe(stamp_ms);
   if (awaits_time && stamp_ms > 0 && (stamp & stamp_provisional_bit) == 0) {
     // Two new clusters that are restored from one backup would otherwise repeat their revisions.
+    if (stamp_ms * 1'000 > history.revision())
+      history.jump_to(stamp_ms * 1'000, last_final_revision());
     awaits_time = false;
-    if (stamp_ms * 1'000 > history.revision()) history.jump_to(stamp_ms * 1'000);
   }
   for (std::size_t steps = 0; steps < upkeep_steps && leases.first_expired() != nullptr;)
     steps += 1 + revoke(leases.first_expired()->id);
@@ -67,11 +68,25 @@ std::size_t State::revoke(std::int64_t lease) {
   return keys.size();
 }
 
+/// Until the jump to the time, another recovery may have used the same revisions.
+std::int64_t State::last_final_revision() const {
+  return awaits_time ? history.compacted() - 1 : history.revision();
+}
+
+void State::jump_above(std::int64_t highest, std::int64_t kept_revision) {
+  history.jump_to(highest + (highest < timed_revision_min ? revision_jump : timed_revision_jump),
+                  kept_revision);
+  awaits_time = true;
+}
+
+void State::renumber_after(std::int64_t revision) {
+  if (revision < history.revision())
+    jump_above(history.revision(), std::min(revision, last_final_revision()));
+}
+
 void State::leave_behind(const State& other) {
   applied = std::max(applied, other.applied) + revision_jump;
-  const std::int64_t highest = std::max(history.revision(), other.history.revision());
-  history.jump_to(highest + (highest < timed_revision_min ? revision_jump : timed_revision_jump));
-  awaits_time = true;
+  jump_above(std::max(history.revision(), other.history.revision()), last_final_revision());
   age_marks.clear();
   // Their holders may have renewed them in the other state.
   leases.renew_all();

@@ -43,8 +43,14 @@ struct State {
   /// Makes this state the successor of one that clients may have seen, but that it does not
   /// continue: it gets higher numbers, and every watch of the other one ends as compacted.
   void leave_behind(const State& other);
+  /// Writes the keys that have changed after that revision again, with a revision that no client
+  /// has seen. A comparison with the revision of a lost write to such a key then fails.
+  void renumber_after(std::int64_t revision);
 
  private:
+  void jump_above(std::int64_t highest, std::int64_t kept_revision);
+  /// The keys up to this revision keep theirs in a jump.
+  std::int64_t last_final_revision() const;
   void compact_by_age(std::int64_t keep_history_ms);
 };
 

@@ -339,6 +339,39 @@ TEST(MvccTest, NoRevisionRepeatsAfterAnImportOrARecovery) {
   EXPECT_EQ(third.object.import_parts(single_part(exported)), ImportResult::OverQuota);
 }
 
+TEST(MvccTest, AnUncommittedWriteThatIsKeptNeverHasTheRevisionOfALostOne) {
+  Stamped committed;
+  committed.ask(Op::Grant, Proto{}.add(1, 60).add(2, 1));
+  for (const char* key : {"gone", "k", "other"}) committed.ask(Op::Put, put(key, "old"));
+  const auto pair_of = [](Stamped& store, const char* key) {
+    const Answer answer = store.ask(Op::Range, Proto{}.add(1, key));
+    const Fields pair = answer.fields().part(2);
+    return std::tuple{pair.number(3), pair.number(2), pair.text(5), pair.number(6)};
+  };
+  std::set<std::int64_t> seen{committed.progress.revision + 1};
+  // Two survivors are recovered one after the other, and each has another write at that revision.
+  for (const char* value : {"first", "second"}) {
+    Stamped survivor = committed;
+    survivor.now_ms += seen.size();
+    survivor.ask(Op::Put, put("k", value).add(3, 1));
+    survivor.ask(Op::Put, put("gone", value));
+    survivor.ask(Op::Delete, Proto{}.add(1, "gone"));
+    survivor.object.on_uncommitted_kept(committed.object);
+    Stamped installed{.now_ms = survivor.now_ms};
+    ASSERT_TRUE(installed.object.restore(survivor.snapshot()));
+    installed.object.on_writes_lost();
+    installed.serve(500);
+    const auto [modified, created, kept, lease] = pair_of(installed, "k");
+    EXPECT_TRUE(seen.insert(modified).second) << modified;
+    EXPECT_EQ(std::tuple(created, kept, lease), std::tuple(3, value, 1));
+    EXPECT_EQ(pair_of(installed, "other"), pair_of(committed, "other"));
+    EXPECT_EQ(installed.ask(Op::Range, Proto{}.add(1, "gone")).fields().number(4), 0);
+  }
+  Stamped whole = committed;
+  whole.object.on_uncommitted_kept(committed.object);
+  EXPECT_EQ(whole.snapshot(), committed.snapshot());
+}
+
 TEST(MvccTest, WhatOnlyACloneOwnedIsFreedInSlices) {
   Stamped store;
   Bytes cursor;
