@@ -127,6 +127,9 @@ bool CallBatcher::keeps_waiting(const Lane& lane, Member& member, Duration now) 
 }
 
 void CallBatcher::flush(Lane& lane, Duration now) {
+  if (lane.waiting.empty()) return;
+  const std::size_t size_max =
+      &lane == &reads_ ? bytes_max : std::min(bytes_max, host_.write_batch_bytes_max());
   std::shared_ptr<Batch> batch;
   std::size_t commands = 0;
   std::size_t bytes = 0;
@@ -140,7 +143,7 @@ void CallBatcher::flush(Lane& lane, Duration now) {
     // A batch ends with its earliest deadline, which must not cut the others' time short.
     // What is left of a batch with large replies probably has more, so new commands do not join it.
     if (batch != nullptr &&
-        (commands + ask.batchable > commands_max || bytes + ask.value.size() > bytes_max ||
+        (commands + ask.batchable > commands_max || bytes + ask.value.size() > size_max ||
          ask.followed_large != batch->members.front().ask.followed_large ||
          reply_bytes + ask.likely_reply_bytes > batch_reply_bytes ||
          std::chrono::abs(member.deadline - batch->deadline) > (member.deadline - now) / 16)) {

@@ -63,6 +63,8 @@ class CallBatcher {
     /// Calls flush_due after the delay. A later request replaces this one.
     virtual void wake_after(Duration delay) = 0;
     virtual void observe_call(Duration took) = 0;
+    /// As ObjectService::batch_bytes_max.
+    virtual std::size_t write_batch_bytes_max() const { return bytes_max; }
     /// The last chance to add commands to the batches of this wake-up.
     virtual void before_flush() {}
   };

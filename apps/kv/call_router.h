@@ -49,6 +49,9 @@ class CallRouter final : private CallBatcher::Host {
   void post(std::function<void()> task) override { service_.driver().post(std::move(task)); }
   void wake_after(Duration delay) override;
   void observe_call(Duration took) override { observe_(took); }
+  std::size_t write_batch_bytes_max() const override {
+    return service_.batch_bytes_max(facts_.instance);
+  }
   void before_flush() override;
 
   bool takes_reply_limit(const Ask& ask);

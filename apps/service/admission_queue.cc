@@ -22,6 +22,8 @@ void AdmissionQueue::end(const AdmissionWindow::Ticket& ticket,
     window_.measure(ticket, *reply_size, disk_delay, now);
     succeeded_at_ = now;
     latency_ = now - ticket.sent_at;
+  } else {
+    window_.measure_failure(ticket, disk_delay, now);
   }
   window_.end(ticket);
   while (!waiting_.empty() && window_.has_room()) {

@@ -37,6 +37,8 @@ class AdmissionQueue {
 
   bool admits() const { return waiting_.empty() && window_.has_room(); }
   std::size_t waiting() const { return waiting_.size(); }
+  const AdmissionWindow& window() const { return window_; }
+  std::optional<Duration> succeeded_at() const { return succeeded_at_; }
   void wait(Waiter waiter) { waiting_.push_back(std::move(waiter)); }
 
   AdmissionWindow::Ticket begin(std::size_t call_size, Duration now) {

@@ -32,6 +32,17 @@ std::size_t AdmissionQueues::waiting(InstanceId object) const {
   return count;
 }
 
+std::size_t AdmissionQueues::batch_bytes_max(InstanceId object) const {
+  const AdmissionQueue* latest = nullptr;
+  for (const CallClass kind : {CallClass::SmallWrite, CallClass::LargeWrite}) {
+    const auto found = queues_.find({object, kind});
+    if (found == queues_.end()) continue;
+    if (latest == nullptr || found->second.succeeded_at() > latest->succeeded_at())
+      latest = &found->second;
+  }
+  return (latest == nullptr ? AdmissionWindow{calls_max_} : latest->window()).batch_bytes_max();
+}
+
 void AdmissionQueues::refuse_all(const char* why) {
   for (auto& [key, queue] : queues_) queue.refuse_all(why);
 }

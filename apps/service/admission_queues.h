@@ -22,6 +22,8 @@ class AdmissionQueues {
   AdmissionQueue& queue_for(InstanceId object, ByteView call);
   void wait(AdmissionQueue& queue, AdmissionQueue::Waiter waiter);
   std::size_t waiting(InstanceId object) const;
+  /// AdmissionWindow::batch_bytes_max, of the class of writes that was measured last.
+  std::size_t batch_bytes_max(InstanceId object) const;
   void refuse_all(const char* why);
 
  private:

@@ -111,6 +111,10 @@ class ObjectService {
 
   /// The calls that wait for admission.
   std::size_t queued_calls(InstanceId object) const { return queues_.waiting(object); }
+  /// A larger batch of writes would take too long on the cluster's links.
+  std::size_t batch_bytes_max(InstanceId object) const {
+    return queues_.batch_bytes_max(serving(object));
+  }
   ObjectStatus status(InstanceId object) const;
   /// The object after all methods that this node knows to be committed, valid until the node's next
   /// step. Null if the backend shows none, or the object is suspended. It is current only while

@@ -61,6 +61,7 @@ class CallBatcherTest : public ::testing::Test, public CallBatcher::Host {
   void wake_after(Duration delay) override { wake_at_ = now_ + delay; }
   void post(std::function<void()> task) override { tasks_.push_back(std::move(task)); }
   void observe_call(Duration /*took*/) override {}
+  std::size_t write_batch_bytes_max() const override { return write_batch_bytes_max_; }
 
   Peer& connect() { return *peers_.emplace_back(std::make_shared<Peer>(object_, batcher_)); }
   Peer& send(std::string_view bytes) {
@@ -96,6 +97,7 @@ class CallBatcherTest : public ::testing::Test, public CallBatcher::Host {
   Duration now_ = 1s;
   Duration wake_at_{};
   std::size_t answered_ = 0;
+  std::size_t write_batch_bytes_max_ = SIZE_MAX;
   std::uint64_t now_ms_ = 1'000;
 };
 
@@ -230,6 +232,13 @@ TEST_F(CallBatcherTest, ABatchIsBounded) {
   answer_all();
   EXPECT_EQ(calls_.size(), 4u);
   for (const Call& call : calls_) EXPECT_LE(call.method.size(), CallBatcher::bytes_max);
+}
+
+TEST_F(CallBatcherTest, AThinLinkGetsSmallBatchesOfWrites) {
+  write_batch_bytes_max_ = 2'500;
+  for (int i = 0; i < 8; ++i) send(request({"SET", "k", std::string(1'000, 'x')}));
+  answer_all();
+  EXPECT_EQ(calls_.size(), 4u);
 }
 
 TEST_F(CallBatcherTest, OnASlowDiskWritersThatReturnShareOneCall) {

@@ -18,8 +18,11 @@ struct Bottleneck {
 };
 
 TEST(AdmissionWindowTest, ThreeNodesShareABottleneckFullyAndFairlyWithAShortQueue) {
-  const std::array<Bottleneck, 4> paths{
-      {{400'000, 32ms, 1ms}, {10'000, 800us, 1ms}, {100, 2ms, 1ms}, {100'000, 1ms, 300ms}}};
+  const std::array<Bottleneck, 5> paths{{{1'000, 8ms, 1ms},
+                                         {400'000, 32ms, 1ms},
+                                         {10'000, 800us, 1ms},
+                                         {100, 2ms, 1ms},
+                                         {100'000, 1ms, 300ms}}};
   for (const Bottleneck& path : paths) {
     SCOPED_TRACE(path.call_size);
     struct Sent {
@@ -56,6 +59,24 @@ TEST(AdmissionWindowTest, ThreeNodesShareABottleneckFullyAndFairlyWithAShortQueu
     EXPECT_GT((answered[0] + answered[1] + answered[2]) * path.service_time, 19s);
     EXPECT_GT(4 * std::ranges::min(answered), std::ranges::max(answered));
     EXPECT_LT(latency_max / 1ms, (400ms + 2 * path.round_trip) / 1ms);
+  }
+}
+
+TEST(AdmissionWindowTest, TheWindowAndItsBatchesShrinkAfterSlowCallsEvenIfTheyFail) {
+  for (const bool succeeds : {true, false}) {
+    AdmissionWindow window{1'024};
+    const auto call = [&](std::size_t size, Duration latency, bool is_answered) {
+      const AdmissionWindow::Ticket ticket = window.begin(size, {});
+      if (is_answered) window.measure(ticket, 0, {}, latency);
+      if (!is_answered) window.measure_failure(ticket, {}, latency);
+      window.end(ticket);
+    };
+    call(100'000, 1ms, true);
+    call(100'000, 1ms, false);
+    EXPECT_GT(std::min(window.bytes(), window.batch_bytes_max()), 200'000U);
+    call(100'000, 2s, succeeds);
+    EXPECT_LT(window.bytes(), 20'000U);
+    EXPECT_LT(window.batch_bytes_max(), 4'000U);
   }
 }
 
