@@ -54,6 +54,17 @@ class Tally:
     faults: Counter[str] = field(default_factory=Counter)
 
 
+def enter_namespace() -> None:
+    """Restarts the program in a network namespace of its own."""
+    if IN_NAMESPACE not in os.environ:
+        unshare = ["unshare", "--net", "--map-root-user", sys.executable, "-B", *sys.argv]
+        os.execvpe(unshare[0], unshare, {**os.environ, IN_NAMESPACE: "1"})
+    os.environ["PATH"] += ":/usr/sbin"
+    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
+    descriptors = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
+    resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors))
+
+
 def limit_links(nodes: Parley, mbit: int) -> None:
     """Limits what each node receives from its peers. Clients are not limited."""
     lines = ["qdisc add dev lo root handle 1: htb"]
@@ -146,13 +157,7 @@ def main() -> int:
     parser.add_argument("--factor", type=int, default=10, help="of the overload")
     parser.add_argument("--mbit", type=int, default=100, help="the rate of the slow links")
     options = parser.parse_args()
-    if IN_NAMESPACE not in os.environ:
-        unshare = ["unshare", "--net", "--map-root-user", sys.executable, "-B", *sys.argv]
-        os.execvpe(unshare[0], unshare, {**os.environ, IN_NAMESPACE: "1"})
-    os.environ["PATH"] += ":/usr/sbin"
-    subprocess.run(["ip", "link", "set", "lo", "up"], check=True)
-    descriptors = resource.getrlimit(resource.RLIMIT_NOFILE)[1]
-    resource.setrlimit(resource.RLIMIT_NOFILE, (descriptors, descriptors))
+    enter_namespace()
     print(f"{'workload':14} {'links':>11} {'clients':>8} {'peak/s':>10} {'overloaded':>10}")
     passed = []
     for name in options.only or WORKLOADS:

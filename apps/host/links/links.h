@@ -32,6 +32,8 @@ class LinkReceiver {
   virtual void on_peer_restarted(PrincipalId peer) = 0;
   /// The extensions of a peer's authenticated hello, before any frame that depends on them.
   virtual void on_peer_greeted(PrincipalId /*peer*/, ByteView /*extensions*/) {}
+  /// A TCP connection has begun or ended, so earlier frames from or to that peer may be lost.
+  virtual void on_connection_changed() {}
   /// The frames of one wake-up have been given.
   virtual void settle() = 0;
   /// Whether the link from `peer` had better not be read for now.

@@ -191,6 +191,7 @@ bool IncomingLink::take_hello(ByteView message) {
   timer_.start_after(context_.patience.frame);
   parser_.limit(context_.deployment.limits.frame_bytes);
   greeted_(*from_, incarnation_);
+  context_.receiver.on_connection_changed();
   return context_.met(*from_, incarnation_, hello.extensions);
 }
 

@@ -20,6 +20,8 @@ namespace {
 
 /// What waits for a link that is down: it may be stale when the link is up.
 constexpr std::size_t unlinked_queue_max = std::size_t{1} << 20;
+/// Asking the socket what has arrived takes a system call, so a link does it only this often.
+constexpr std::uint64_t unchecked_bytes_max = std::uint64_t{16} << 10;
 /// Links in a row that were no sooner there than lost, until that is explained.
 constexpr unsigned hang_ups_until_said = 8;
 
@@ -49,10 +51,9 @@ void OutgoingLink::queue(const Frame& frame) {
     ++counters.dropped_too_long;
     return;
   }
-  const bool is_tracked = linked() && HeldFrames::is_large(frame);
-  if (is_tracked) {
-    advance_held();
-    if (held_.contains(frame)) return;
+  if (transit_.is_needless(frame)) {
+    forget_delivered();
+    if (transit_.is_needless(frame)) return;
   }
   const std::size_t queue_max =
       state_ == State::Linked
@@ -68,14 +69,15 @@ void OutgoingLink::queue(const Frame& frame) {
     return;
   }
   queue_.push(frame);
-  if (is_tracked) held_.add(frame, written_ + queue_.size());
+  if (linked()) transit_.add(frame, written_ + queue_.size());
   ++counters.sent_frames;
 }
 
 /// The overhead of TLS makes a frame seem to arrive a little later, until the socket is empty.
-void OutgoingLink::advance_held() {
-  const std::uint64_t under_way = stream_.unsent() + bytes_in_socket(socket_.fd());
-  held_.advance(written_ - std::min(written_, under_way), SteadyClock::now().time_since_epoch());
+void OutgoingLink::forget_delivered() {
+  const std::uint64_t undelivered = stream_.unsent() + bytes_in_socket(socket_.fd());
+  transit_.advance(written_ - std::min(written_, undelivered));
+  checked_at_ = written_;
 }
 
 void OutgoingLink::flush() {
@@ -94,7 +96,7 @@ void OutgoingLink::flush() {
     written_ += static_cast<std::uint64_t>(done);
     counters.sent_bytes += static_cast<std::uint64_t>(done);
   }
-  if (!held_.empty()) advance_held();
+  if (written_ - checked_at_ >= unchecked_bytes_max) forget_delivered();
   counters.queue_bytes = pending();
 }
 
@@ -241,6 +243,7 @@ void OutgoingLink::read_acknowledgements() {
   if (std::count(bytes.begin(), bytes.begin() + size, link_acknowledgement) != size) {
     return retry("it sent unexpected data");
   }
+  if (transit_.size() >= unchecked_bytes_max) forget_delivered();
   wait_for(Wait::Keepalive, context_.patience.keepalive());
   socket_.await_readable();
 }
@@ -252,6 +255,7 @@ void OutgoingLink::link() {
   parser_ = LinkParser{hello_size_max};  // Frees its buffer.
   wait_for(Wait::Keepalive, context_.patience.keepalive());
   ++context_.counters(peer_).connects;
+  context_.receiver.on_connection_changed();
   if (worth_saying(hang_ups_ + 1)) {
     log_info(context_.self_name(), "linked to " + context_.name(peer_));
   } else {
@@ -305,7 +309,8 @@ void OutgoingLink::retry(const std::string& why, bool timed_out) {
     // The message in the middle of which the link broke is lost, and what was
     // queued behind it is old by the time there is a new one.
     queue_ = {};
-    held_.clear();
+    transit_ = {};
+    context_.receiver.on_connection_changed();
     // Who answers and hangs up again and again is not dialled any faster for it.
     const bool has_lasted = SteadyClock::now() - linked_at_ > context_.patience.rest_max;
     if (has_lasted) attempts_ = hang_ups_ = 0;

@@ -3,12 +3,12 @@
 // The sending end of a TCP link (tcp_transport.cc). It dials each address of the peer in turn until
 // the handshake succeeds, writes the queued frames, and redials when the connection breaks or the
 // peer stops acknowledging. Frames that are queued on a broken link are dropped. So is a copy of a
-// large frame that the connection still holds.
+// frame that the connection has yet to deliver.
 #pragma once
 
 #include <string>
 
-#include "apps/control/links/held_frames.h"
+#include "apps/control/links/frames_in_transit.h"
 #include "apps/host/links/link_frame.h"
 #include "apps/host/links/link_queue.h"
 #include "apps/host/links/link_stream.h"
@@ -38,7 +38,7 @@ class OutgoingLink {
   /// What the timer waits for while there is a connection.
   enum class Wait { Keepalive, Answer, Grace };
 
-  void advance_held();
+  void forget_delivered();
   void dial();
   void on_resolved(bool changed);
   void connect();
@@ -70,8 +70,9 @@ class OutgoingLink {
   LinkParser parser_;
   std::uint64_t nonce_ = 0;  ///< Of the handshake in progress.
   LinkQueue queue_;
-  std::uint64_t written_ = 0;  ///< Bytes that have left the queue. It gives the positions of held_.
-  HeldFrames held_;
+  std::uint64_t written_ = 0;  ///< Bytes that have left the queue. They are positions in transit_.
+  FramesInTransit transit_;
+  std::uint64_t checked_at_ = 0;  ///< The value of written_ at the last forget_delivered().
   bool blocked_ = false;
   unsigned attempts_ = 0;  ///< Since a link that lasted,
   unsigned hang_ups_ = 0;  ///< and links among them.

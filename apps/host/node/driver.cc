@@ -123,6 +123,10 @@ void Driver::on_checked(PrincipalId from, const FrameView& frame, bool authentic
   step(Dropped{from, &kernel_notes::evidence_rejected});
 }
 
+void Driver::on_connection_changed() {
+  retransmit_timers_.on_loss(SteadyClock::now().time_since_epoch());
+}
+
 void Driver::on_peer_restarted(PrincipalId peer) {
   // An acknowledgement that still waits would be of a life that has forgotten.
   checks_.forget(peer);
@@ -308,6 +312,7 @@ void Driver::count_output() {
 void Driver::change_timers() {
   if (output_.timers.empty()) return;
   const auto now = SteadyClock::now();
+  retransmit_timers_.on_step(output_, now.time_since_epoch());
   for (const NodeOutput::TimerChange& change : output_.timers) {
     std::erase(settling_timers_, change.key);
     timers_.cancel(change.key);
@@ -445,12 +450,19 @@ void Driver::fire_settling_timers() {
   }
 }
 
+bool Driver::postpone(const TimerKey& key, SteadyClock::time_point now) {
+  const Duration delay = retransmit_timers_.postpone(key, now.time_since_epoch());
+  if (delay > Duration{}) timers_.set(key, now + delay);
+  return delay > Duration{};
+}
+
 /// All of them, however many: the end of any lease may be the last. What they set again
 /// is due later than `now`.
 void Driver::fire_due_timers(SteadyClock::time_point now) {
   bool fired = false;
   for (auto moment = timers_.next(); moment && *moment <= now; moment = timers_.next()) {
     const TimerKey due = *timers_.take_due(now);
+    if (postpone(due, now)) continue;
     step(NodeTimerFired{due});
     if (!failed_ && repeats_engine_tick(due, output_)) {
       timers_.set(due, now + time_to_next_engine_tick(now - *moment));
@@ -467,7 +479,7 @@ void Driver::fire_timeouts(SteadyClock::time_point polled, SteadyClock::time_poi
     // What stalled this node may have stalled its peers, too. They get one more period.
     if (now - polled > DelayReport::period) {
       timers_.set(*due, now + DelayReport::period);
-    } else {
+    } else if (!postpone(*due, now)) {
       step(NodeTimerFired{*due});
     }
   }

@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "apps/control/code/peer_filter.h"
+#include "apps/control/links/retransmit_timers.h"
 #include "apps/host/links/links.h"
 #include "apps/host/node/check_queue.h"
 #include "apps/host/node/protocol_meters.h"
@@ -125,6 +126,7 @@ class Driver final : public LinkReceiver, private Chooser {
   void on_frame(PrincipalId from, ByteView frame) override;
   void on_peer_restarted(PrincipalId peer) override;
   void on_peer_greeted(PrincipalId peer, ByteView extensions) override;
+  void on_connection_changed() override;
   bool congested(PrincipalId peer) const override;
   /// Effect: what the last steps wrote begins to be synced, what they sent
   /// leaves. To be called when a wake-up's inputs are through.
@@ -205,6 +207,8 @@ class Driver final : public LinkReceiver, private Chooser {
   void commit_soon();
   void begin_commit();
   void on_committed(const Status& status, Duration took);
+  /// Returns whether the timer is set again instead of firing.
+  bool postpone(const TimerKey& key, SteadyClock::time_point now);
   void fire_due_timers(SteadyClock::time_point now);
   void fire_settling_timers();
   void fire_timeouts(SteadyClock::time_point polled, SteadyClock::time_point now);
@@ -255,6 +259,7 @@ class Driver final : public LinkReceiver, private Chooser {
   TimerHeap<TimerKey> timers_;
   TimerHeap<TimerKey> timeouts_;           ///< They wait for the links to be read.
   std::vector<TimerKey> settling_timers_;  ///< Of no time.
+  RetransmitTimers retransmit_timers_;
   LoopTimer loop_timer_;
   std::optional<SteadyClock::time_point> armed_;
 

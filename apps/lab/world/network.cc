@@ -52,22 +52,23 @@ std::optional<Duration> Network::transmit(PrincipalId from, PrincipalId to, Dura
 }
 
 bool Network::holds(PrincipalId from, PrincipalId to, const Frame& frame, Duration now) {
-  const auto found = HeldFrames::is_large(frame) ? connections_.try_emplace(link(from, to)).first
-                                                 : connections_.find(link(from, to));
+  const auto found = connections_.find(link(from, to));
   if (found == connections_.end()) return false;
-  found->second.held.advance(static_cast<std::uint64_t>(now.count()), now);
-  return found->second.held.contains(frame);
+  found->second.transit.advance(static_cast<std::uint64_t>(now.count()));
+  return found->second.transit.is_needless(frame);
 }
 
-void Network::hold(PrincipalId from, PrincipalId to, const Frame& frame, Duration arrives_at) {
-  if (!HeldFrames::is_large(frame)) return;
-  connections_[link(from, to)].held.add(frame, static_cast<std::uint64_t>(arrives_at.count()));
+void Network::hold(PrincipalId from, PrincipalId to, const Frame& frame, Duration now,
+                   Duration arrives_at) {
+  // A small frame that is faster than any retransmission cannot exhaust the room for copies.
+  if (frame.body.size() <= FramesInTransit::copies_size_max && arrives_at - now < 25ms) return;
+  connections_[link(from, to)].transit.add(frame, static_cast<std::uint64_t>(arrives_at.count()));
 }
 
 void Network::disconnect(PrincipalId node) {
   for (auto& [index, connection] : connections_) {
     if (index / nodes_count_ == node.value || index % nodes_count_ == node.value)
-      connection.held.clear();
+      connection.transit = {};
   }
 }
 

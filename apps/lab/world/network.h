@@ -9,7 +9,7 @@
 #include <optional>
 #include <vector>
 
-#include "apps/control/links/held_frames.h"
+#include "apps/control/links/frames_in_transit.h"
 #include "core/base/duration.h"
 #include "core/base/ids.h"
 #include "core/base/prng.h"
@@ -68,7 +68,8 @@ class Network {
   bool holds(PrincipalId from, PrincipalId to, const Frame& frame, Duration now);
   /// Records a frame that holds() has just let pass. Precondition: it will arrive undamaged. On TCP
   /// a frame is lost only with its connection, so a lost frame is never held.
-  void hold(PrincipalId from, PrincipalId to, const Frame& frame, Duration arrives_at);
+  void hold(PrincipalId from, PrincipalId to, const Frame& frame, Duration now,
+            Duration arrives_at);
   /// Breaks the connections to and from the node, which then hold nothing.
   void disconnect(PrincipalId node);
 
@@ -78,8 +79,8 @@ class Network {
 
  private:
   struct Connection {
-    Duration busy_until{};  ///< While the link is limited.
-    HeldFrames held{};      ///< Its positions are times of arrival.
+    Duration busy_until{};      ///< While the link is limited.
+    FramesInTransit transit{};  ///< Its positions are times of arrival.
   };
 
   std::size_t link(PrincipalId from, PrincipalId to) const {
@@ -94,7 +95,8 @@ class Network {
   std::size_t blocked_count_ = 0;
   PrincipalId limited_{};
   std::uint64_t bytes_per_second_ = 0;
-  std::map<std::size_t, Connection> connections_;  ///< Of links with a limit or large frames.
+  std::map<std::size_t, Connection>
+      connections_;  ///< Of links with a limit, or that have held frames.
 };
 
 }  // namespace parley

@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "apps/checkers/trace/trace.h"
+#include "apps/control/links/retransmit_timers.h"
 #include "apps/service/disk/stalled_sync.h"
 #include "core/base/overloaded.h"
 
@@ -109,6 +110,7 @@ void World::boot(PrincipalId node) {
   slot.machine = make_node_(node, choices_);
   ++slot.incarnation;
   network_.disconnect(node);
+  reconnected_at_ = now_;
   // No connection leads from a process that has ended to one that starts later. It matters when
   // the earlier process had another disk, which the new one would take for its peer's.
   for (std::uint32_t other = 0; setting_.keeps_disk_history && other < slots_.size(); ++other) {
@@ -200,6 +202,11 @@ void World::fire(const Event& event) {
   if (postponed(event, slot)) return;
   const PrincipalId node{entry.node};
   const TimerKey key = entry.key;
+  if (slot.retransmits != nullptr) {
+    slot.retransmits->on_loss(reconnected_at_);
+    if (const Duration delay = slot.retransmits->postpone(key, now_); delay > Duration{})
+      return queue_.push(now_ + delay, event.kind, event.payload);
+  }
   cancel_timer(slot, key);
   timers_.take(event.payload);
   step(node, NodeTimerFired{key});
@@ -311,7 +318,12 @@ void World::apply_timers(PrincipalId node, const NodeOutput& output) {
     const Duration own{timer_prng_.between(change.min.count(), change.max.count())};
     slot.timers = timers_.add({change.key, node.value, slot.timers});
     queue_.push(now_ + world_time(own, slot.drift_ppm), EventKind::Timer, slot.timers);
+    if (change.key.owner == TimerKey::Owner::Publication && slot.retransmits == nullptr)
+      slot.retransmits = std::make_unique<RetransmitTimers>();
   }
+  if (slot.retransmits == nullptr) return;
+  slot.retransmits->on_loss(reconnected_at_);
+  slot.retransmits->on_step(output, now_);
 }
 
 /// Effect: unlinks the timer; its entry stays until its event comes up.
@@ -368,23 +380,31 @@ void World::begin_sync(PrincipalId node, Slot& slot) {
               node_events_.add({node, slot.incarnation}));
 }
 
+void World::send(PrincipalId from, PrincipalId to, const Frame& frame) {
+  PARLEY_ASSERT(to.value < slots_.size());
+  if (network_.holds(from, to, frame, now_)) return;
+  const std::optional<Duration> sent = network_.transmit(from, to, now_, frame_size(frame));
+  if (!sent) return;
+  bool is_lost = true;
+  network_.route(from, to, *sent, [&](const Arrival& arrival) {
+    if (arrival.flips == 0) network_.hold(from, to, frame, now_, arrival.at);
+    is_lost = is_lost && arrival.flips != 0;
+    const std::uint32_t incarnation = slots_[from.value].incarnation;
+    queue_.push(arrival.at, EventKind::Delivery,
+                deliveries_.add({frame, from, to, incarnation, arrival.flips}));
+  });
+  if (!is_lost) return;
+  // TCP loses a frame only with its connection, which both ends notice.
+  for (const PrincipalId end : {from, to}) {
+    if (const auto& retransmits = slots_[end.value].retransmits) retransmits->on_loss(now_);
+  }
+}
+
 void World::release(PrincipalId node, const NodeOutput& output) {
-  const std::uint32_t incarnation = slots_[node.value].incarnation;
   if (setting_.observe_steps) observer_.on_step_durable(node);
   if (!output.notes.empty() || !output.decides.empty()) observer_.on_durable(node, output);
-  for (const NodeOutput::Outgoing& outgoing : output.sends) {
-    const PrincipalId to = observer_.node_called(node, outgoing.to);
-    PARLEY_ASSERT(to.value < slots_.size());
-    if (network_.holds(node, to, outgoing.frame, now_)) continue;
-    const std::optional<Duration> sent =
-        network_.transmit(node, to, now_, frame_size(outgoing.frame));
-    if (!sent) continue;
-    network_.route(node, to, *sent, [&](const Arrival& arrival) {
-      if (arrival.flips == 0) network_.hold(node, to, outgoing.frame, arrival.at);
-      queue_.push(arrival.at, EventKind::Delivery,
-                  deliveries_.add({outgoing.frame, node, to, incarnation, arrival.flips}));
-    });
-  }
+  for (const NodeOutput::Outgoing& outgoing : output.sends)
+    send(node, observer_.node_called(node, outgoing.to), outgoing.frame);
   if (output.replies.empty() && output.decides.empty() && output.outputs.empty()) return;
   observer_.on_released(node, output);
 }
@@ -410,6 +430,8 @@ void World::crash(PrincipalId node, bool torn) {
   Slot& slot = slots_[node.value];
   PARLEY_ASSERT(slot.machine != nullptr);
   slot.machine.reset();
+  slot.retransmits.reset();
+  reconnected_at_ = now_;
   slot.paused_until = {};
   while (slot.timers != none) {
     TimerEntry& entry = timers_[slot.timers];

@@ -24,6 +24,8 @@
 
 namespace parley {
 
+class RetransmitTimers;
+
 struct WorldSetting {
   std::uint32_t nodes_count = 0;
   std::uint64_t seed = 0;
@@ -163,8 +165,9 @@ class World {
 
   /// Kept small: a world may hold a million.
   struct Slot {
-    std::unique_ptr<SimulatedNode> machine;  ///< Null: down.
-    std::unique_ptr<struct DiskQueue> disk;  ///< Null: never persisted anything.
+    std::unique_ptr<SimulatedNode> machine;         ///< Null: down.
+    std::unique_ptr<struct DiskQueue> disk;         ///< Null: never persisted anything.
+    std::unique_ptr<RetransmitTimers> retransmits;  ///< Null: it has published nothing.
     Duration paused_until{};
     std::uint32_t timers = none;  ///< First of a list in the pool.
     std::uint32_t incarnation = 0;
@@ -223,6 +226,7 @@ class World {
   void enqueue_durable(DiskQueue& queue, bool blocks);
   void begin_sync(PrincipalId node, Slot& slot);
   void release(PrincipalId node, const NodeOutput& output);
+  void send(PrincipalId from, PrincipalId to, const Frame& frame);
   void flip_bits(std::uint32_t seed);
   /// The sender's incarnation that the receiver last heard of; null in worlds
   /// too large to tell links apart.
@@ -231,6 +235,8 @@ class World {
   WorldSetting setting_;
   MakeNode make_node_;
   WorldObserver& observer_;
+  /// The latest crash or start, either of which changes a connection of every other node.
+  Duration reconnected_at_ = Duration::min();
   Prng timer_prng_;
   Prng disk_prng_;
   Choices choices_;

@@ -40,19 +40,26 @@ void begin_slow_write(StagedStore& cluster, std::size_t size) {
   cluster.write(1, 20ms, 0ms);
 }
 
-TEST(HeldFramesTest, OnlySmallFramesAreSentAgainWhileTheirLinkHoldsThem) {
-  for (const std::size_t size : {HeldFrames::body_size_min / 4, std::size_t{500'000}}) {
+TEST(RetransmissionTest, AFrameIsNotSentAgainWhileItsLinkHoldsIt) {
+  for (const std::size_t size : {std::size_t{4'000}, std::size_t{500'000}}) {
     StagedStore cluster{tables_of("caspaxos", "")};
     begin_slow_write(cluster, size);
     cluster.run_for(2s);
     EXPECT_EQ(cluster.succeeded, 1u);
-    EXPECT_GT(cluster.notes["kernel_retransmitted"], 0u);
-    const std::size_t copies = cluster.received_values[cluster.follower(1).value];
-    EXPECT_EQ(copies == 1, size > HeldFrames::body_size_min) << copies << " of " << size;
+    EXPECT_EQ(cluster.received_values[cluster.follower(1).value], 1u) << size;
   }
 }
 
-TEST(HeldFramesTest, ALostFrameIsSentAgain) {
+TEST(RetransmissionTest, TheTimersFollowTheMeasuredDelay) {
+  StagedStore cluster{tables_of("caspaxos", "")};
+  cluster.world.network().setting.delay_min = cluster.world.network().setting.delay_max = 100ms;
+  cluster.write(10, 1s, 0ms);
+  cluster.write(5, 1s, 0ms);
+  EXPECT_EQ(cluster.succeeded, 5u);
+  EXPECT_EQ(cluster.notes["kernel_retransmitted"], 0u);
+}
+
+TEST(RetransmissionTest, ALostFrameIsSentAgain) {
   StagedStore cluster{tables_of("caspaxos", "")};
   for (std::uint32_t place = 1; place < members_count; ++place)
     cluster.world.network().block(cluster.leader, cluster.follower(place), true);
@@ -63,7 +70,7 @@ TEST(HeldFramesTest, ALostFrameIsSentAgain) {
   EXPECT_EQ(cluster.succeeded, 1u);
 }
 
-TEST(HeldFramesTest, APeerThatHasRestartedIsSentTheFrameAgain) {
+TEST(RetransmissionTest, APeerThatHasRestartedIsSentTheFrameAgain) {
   StagedStore cluster{tables_of("caspaxos", "")};
   begin_slow_write(cluster, 500'000);
   cluster.world.crash(cluster.follower(1), false);

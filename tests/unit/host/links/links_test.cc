@@ -9,7 +9,6 @@
 #include <list>
 #include <thread>
 
-#include "apps/control/links/held_frames.h"
 #include "apps/host/links/legacy_link.h"
 #include "apps/host/links/link_frame.h"
 #include "apps/host/os/acceptor.h"
@@ -48,46 +47,6 @@ std::string arrived(std::string_view body, std::string_view evidence = "!") {
   Bytes bytes;
   append_frame(bytes, frame(body, evidence));
   return std::string{text_of(bytes)};
-}
-
-/// A frame as the kernel encodes it. The publication id 0 stands for a Send.
-Frame statement_frame(std::size_t size, std::uint64_t publication) {
-  const Statement statement{.issuer = PrincipalId{300}, .record = SharedBytes{Bytes(size)}};
-  return {encode_body(statement, {.publication = publication}), {}};
-}
-
-TEST(HeldFramesTest, ALargeFrameIsHeldInTransitAndAPublicationForAPauseAfterIt) {
-  struct Row {
-    std::size_t size;
-    std::uint64_t publication;
-    Duration transit;
-    Duration pause;
-  };
-  for (const Row& row :
-       {Row{100'000, 0, 10ms, 0ms}, Row{100'000, 1, 10ms, 100ms}, Row{100'000, 1, 700ms, 700ms},
-        Row{100'000, 1, 60s, 2s}, Row{4'000'000, 1, 10ms, 2s}}) {
-    HeldFrames held;
-    held.advance(0, 0s);
-    held.add(statement_frame(row.size, row.publication), 50);
-    const auto holds = [&](std::uint64_t position, Duration now) {
-      held.advance(position, now);
-      return held.contains(statement_frame(row.size, row.publication));
-    };
-    EXPECT_TRUE(holds(49, row.transit));
-    EXPECT_FALSE(held.contains(statement_frame(row.size, 2)));
-    EXPECT_EQ(holds(50, row.transit + row.pause * 9 / 10), row.pause > 0s);
-    EXPECT_FALSE(holds(50, row.transit + row.pause + 1ms));
-    EXPECT_TRUE(held.empty());
-  }
-}
-
-TEST(HeldFramesTest, FramesThatHaveArrivedKeepLittleMemory) {
-  HeldFrames held;
-  constexpr std::size_t size = HeldFrames::paused_bytes_max / 4;
-  for (std::uint64_t id = 1; id <= 4; ++id) held.add(statement_frame(size, id), id);
-  held.advance(4, 0s);
-  EXPECT_FALSE(held.contains(statement_frame(size, 1)));
-  EXPECT_TRUE(held.contains(statement_frame(size, 2)));
 }
 
 class LinksTest : public testing::Test {
