@@ -49,6 +49,7 @@ struct Load {
   std::size_t operations = 1;  ///< How many are measured, after a warm-up.
   /// So many operations share a call if they arrive together, as they do at the Redis port.
   std::size_t combined_max = 1;
+  std::size_t operation_bytes = 1;  ///< About what each of them adds to that call.
   /// The call for `count` operations, beginning with this number. Any thread may call it.
   std::function<Operation(PrincipalId node, std::size_t number, std::size_t count)> operation;
 };

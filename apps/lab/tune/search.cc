@@ -126,7 +126,8 @@ bool Search::has_useless_option(const Choice& choice) {
   return std::ranges::any_of(simpler, [&](const Choice& one) { return rank(one) <= rank(choice); });
 }
 
-std::vector<Choice> Search::best(std::size_t count) {
+std::vector<Choice> Search::best(std::size_t count,
+                                 const std::function<bool(const Choice&)>& is_acceptable) {
   std::vector<Choice> found;
   std::set<Choice> considered;
   // Looking for useless options evaluates further choices, which may be better.
@@ -138,7 +139,12 @@ std::vector<Choice> Search::best(std::size_t count) {
     }
     if (next == nullptr) break;
     considered.insert(*next);
-    if (!has_useless_option(*next)) found.push_back(*next);
+    if (has_useless_option(*next)) continue;
+    if (!is_acceptable || is_acceptable(*next)) {
+      found.push_back(*next);
+    } else {
+      scores_.at(*next).reset();
+    }
   }
   return sorted(std::move(found));
 }

@@ -29,8 +29,10 @@ class Search {
   /// some options pay only together. It repeats both until neither finds a better choice.
   void climb();
 
-  /// The best choices, without those that only add an option of no use to another one.
-  std::vector<Choice> best(std::size_t count);
+  /// The best choices, without those that only add an option of no use to another one. A choice
+  /// that fails `is_acceptable` loses its score. That test may be costly, so only these get it.
+  std::vector<Choice> best(std::size_t count,
+                           const std::function<bool(const Choice&)>& is_acceptable = {});
   Score score(const Choice& choice);
   const std::map<Choice, Score>& scores() const { return scores_; }
 

@@ -101,17 +101,22 @@ bool TimedNode::is_running(const Timer& timer) const {
   return found != timers_.end() && found->second == timer.setting;
 }
 
+void TimedNode::fire_after(Duration delay, const Timer& timer) {
+  around_.hardware.after(delay, [this, timer] {
+    if (!is_running(timer)) return;
+    post([this, timer] {
+      if (!is_running(timer)) return;
+      const Duration more = retransmit_timers_.postpone(timer.key, around_.hardware.now());
+      if (more > Duration{}) return fire_after(more, timer);
+      timers_.erase(timer.key);
+      step(NodeTimerFired{timer.key});
+    });
+  });
+}
+
 void TimedNode::finish_loop() {
   for (const Timer& timer : std::exchange(started_, {})) {
-    if (!is_running(timer)) continue;
-    around_.hardware.after(timer.length, [this, timer] {
-      if (!is_running(timer)) return;
-      post([this, timer] {
-        if (!is_running(timer)) return;
-        timers_.erase(timer.key);
-        step(NodeTimerFired{timer.key});
-      });
-    });
+    if (is_running(timer)) fire_after(timer.length, timer);
   }
   if (next_writes_ && !is_syncing_) {
     is_syncing_ = true;
@@ -145,6 +150,9 @@ void TimedNode::commit(std::size_t bytes) {
 void TimedNode::release(NodeOutput& output) {
   std::map<PrincipalId, std::pair<Packet, std::size_t>> packets;
   for (const NodeOutput::Outgoing& send : output.sends) {
+    Link& link = links_[send.to];
+    if (link.transit.is_needless(send.frame)) continue;
+    link.transit.add(send.frame, ++link.frames);
     auto& [packet, size] = packets[send.to];
     append_frame(packet.emplace_back(std::make_shared<Received>())->bytes, send.frame);
     size += link_framing_size + frame_size(send.frame);
@@ -160,9 +168,12 @@ void TimedNode::release(NodeOutput& output) {
 
 void TimedNode::transmit(PrincipalId to, Packet packet, std::size_t size) {
   TimedNode* peer = around_.nodes[to.value].get();
-  around_.hardware.transmit(self_, to, size, [peer, from = self_, packet = std::move(packet)] {
+  Link* const link = &links_[to];
+  const auto arrive = [peer, link, end = link->frames, from = self_, packet = std::move(packet)] {
+    link->transit.advance(end);
     peer->post([peer, from, packet] { peer->on_packet(from, packet); });
-  });
+  };
+  around_.hardware.transmit(self_, to, size, arrive);
 }
 
 void TimedNode::on_packet(PrincipalId from, const Packet& packet) {
@@ -269,6 +280,7 @@ WorkAmounts TimedNode::work_of(const NodeInput& input) const {
 }
 
 void TimedNode::change_timers() {
+  retransmit_timers_.on_step(output_, around_.hardware.now());
   for (const NodeOutput::TimerChange& change : output_.timers) {
     std::erase(settling_, change.key);
     timers_.erase(change.key);

@@ -7,6 +7,8 @@
 
 #include <deque>
 
+#include "apps/control/links/frames_in_transit.h"
+#include "apps/control/links/retransmit_timers.h"
 #include "apps/lab/tune/costs.h"
 #include "apps/lab/tune/hardware.h"
 #include "core/base/prng.h"
@@ -73,6 +75,10 @@ class TimedNode final : Chooser {
     std::uint64_t setting;
     Duration length;
   };
+  struct Link {
+    FramesInTransit transit{};
+    std::uint64_t frames = 0;  ///< How many it has taken, which is the position of the last one.
+  };
   using Packet = std::vector<std::shared_ptr<Received>>;
 
   std::uint64_t choose(InstanceId /*instance*/, std::uint64_t bound) override {
@@ -91,6 +97,7 @@ class TimedNode final : Chooser {
   WorkAmounts work_of(const NodeInput& input) const;
   void change_timers();
   bool is_running(const Timer& timer) const;
+  void fire_after(Duration delay, const Timer& timer);
   void commit(std::size_t bytes);
   void release(NodeOutput& output);
   void transmit(PrincipalId to, Packet packet, std::size_t size);
@@ -112,6 +119,8 @@ class TimedNode final : Chooser {
   std::uint64_t timer_settings_ = 0;
   std::vector<Timer> started_;      ///< In this turn. They count from its end.
   std::vector<TimerKey> settling_;  ///< Timers of no time.
+  RetransmitTimers retransmit_timers_;
+  std::map<PrincipalId, Link> links_;
 
   NodeOutput output_;
   NodeOutput ready_;    ///< Leaves at the end of this turn.

@@ -8,6 +8,7 @@
 #include "apps/lab/tune/metered_mechanisms.h"
 #include "apps/lab/tune/timed_node.h"
 #include "apps/lab/world/keys.h"
+#include "apps/service/admission_window.h"
 #include "apps/text/quantity.h"
 #include "core/api/call.h"
 #include "core/kernel/upcall.h"
@@ -61,7 +62,17 @@ class TimedRun {
     Duration started{};
     std::size_t round = 0;  ///< How many operations its client has completed.
   };
-  using Calls = std::map<std::uint64_t, std::vector<Open>>;
+  struct OpenCall {
+    std::vector<Open> operations;
+    AdmissionWindow::Ticket ticket;
+  };
+  using Calls = std::map<std::uint64_t, OpenCall>;
+  /// Calls of an object pass a window, as they do in a node. The inputs of a program do not.
+  struct Queue {
+    std::deque<Open> waiting{};
+    AdmissionWindow window{SIZE_MAX};
+    bool submits_soon = false;
+  };
 
   void boot() {
     for (std::uint32_t i = 0; i < around_.nodes.size(); ++i) {
@@ -78,26 +89,51 @@ class TimedRun {
   }
 
   void start(const Open& open) {
-    std::vector<Open>& arrived = arrived_[open.entrance];
-    arrived.push_back(open);
+    queues_[open.entrance].waiting.push_back(open);
     around_.nodes[load_.entrances[open.entrance].node.value]->serve_client();
-    if (arrived.size() >= load_.combined_max) return submit(arrived);
-    if (arrived.size() == 1) hardware_.after({}, [this, &arrived] { submit(arrived); });
+    submit_soon(open.entrance);
   }
 
-  void submit(std::vector<Open>& arrived) {
-    if (arrived.empty()) return;
-    const PrincipalId node = load_.entrances[arrived.front().entrance].node;
-    Load::Operation operation = load_.operation(node, started_ + 1, arrived.size());
-    started_ += arrived.size();
-    open_.emplace(started_, std::exchange(arrived, {}));
-    around_.nodes[node.value]->request(load_.instance, RequestId{started_}, operation.port,
-                                       std::move(operation.value));
+  void submit_soon(std::size_t entrance) {
+    if (!std::exchange(queues_[entrance].submits_soon, true))
+      hardware_.after({},
+                      [this, entrance] { submit(load_.entrances[entrance], queues_[entrance]); });
   }
 
-  void complete(Calls::iterator call, bool succeeded) {
-    const std::vector<Open> operations = std::move(open_.extract(call).mapped());
-    for (const Open& open : operations) complete(open, succeeded);
+  void submit(const Load::Entrance& entrance, Queue& queue) {
+    queue.submits_soon = false;
+    while (!queue.waiting.empty() && (entrance.until || queue.window.has_room())) {
+      const std::size_t count = std::clamp<std::size_t>(
+          queue.window.batch_bytes_max() / load_.operation_bytes, 1,
+          std::clamp<std::size_t>(load_.combined_max, 1, queue.waiting.size()));
+      const auto end = queue.waiting.begin() + static_cast<std::ptrdiff_t>(count);
+      Load::Operation operation = load_.operation(entrance.node, started_ + 1, count);
+      started_ += count;
+      open_.emplace(started_,
+                    OpenCall{{queue.waiting.begin(), end},
+                             queue.window.begin(operation.value.size(), hardware_.now())});
+      queue.waiting.erase(queue.waiting.begin(), end);
+      around_.nodes[entrance.node.value]->request(load_.instance, RequestId{started_},
+                                                  operation.port, std::move(operation.value));
+    }
+  }
+
+  void complete(Calls::iterator found, bool succeeded, std::size_t reply_size = 0) {
+    const OpenCall call = std::move(open_.extract(found).mapped());
+    const std::size_t entrance = call.operations.front().entrance;
+    AdmissionWindow& window = queues_[entrance].window;
+    if (succeeded) {
+      window.measure(call.ticket, reply_size, {}, hardware_.now());
+    } else {
+      window.measure_failure(call.ticket, {}, hardware_.now());
+    }
+    window.end(call.ticket);
+    submit_soon(entrance);
+    for (const Open& open : call.operations) complete(open, succeeded);
+  }
+
+  const Load::Entrance& entrance_of(const OpenCall& call) const {
+    return load_.entrances[call.operations.front().entrance];
   }
 
   void complete(const Open& open, bool succeeded) {
@@ -122,13 +158,13 @@ class TimedRun {
   void on_released(PrincipalId node, const NodeOutput& output) {
     for (const NodeOutput::Replied& reply : output.replies) {
       const auto open = open_.find(reply.request.value);
-      if (open == open_.end() || load_.entrances[open->second.front().entrance].until) continue;
+      if (open == open_.end() || entrance_of(open->second).until) continue;
       const std::optional<CallResult> result = decode_result(reply.value);
-      complete(open, result && result->kind == CallResultKind::Ok);
+      complete(open, result && result->kind == CallResultKind::Ok, reply.value.size());
     }
     for (const NodeOutput::Told& told : output.outputs) {
       const auto oldest = std::ranges::find_if(open_, [&](const auto& open) {
-        const Load::Entrance& entrance = load_.entrances[open.second.front().entrance];
+        const Load::Entrance& entrance = entrance_of(open.second);
         return entrance.node == node && entrance.until == told.port;
       });
       if (told.instance == load_.instance && oldest != open_.end()) complete(oldest, true);
@@ -170,8 +206,8 @@ class TimedRun {
   Hardware hardware_;
   Surroundings around_;
   std::size_t warming_clients_;
-  Calls arrived_;  ///< By entrance, until they are submitted.
-  Calls open_;     ///< By request.
+  std::map<std::size_t, Queue> queues_;  ///< By entrance.
+  Calls open_;                           ///< By request.
   std::uint64_t started_ = 0;
   std::size_t completed_ = 0;
   std::vector<Duration> latencies_;

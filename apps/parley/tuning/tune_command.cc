@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <atomic>
+#include <set>
 #include <thread>
 
 #include "apps/host/deployment/text_file.h"
@@ -18,6 +19,7 @@
 #include "apps/parley/tuning/costs_file.h"
 #include "apps/parley/tuning/host_timing.h"
 #include "apps/parley/tuning/network_file.h"
+#include "apps/parley/tuning/overload.h"
 #include "apps/parley/tuning/tune_report.h"
 #include "apps/parley/tuning/workload_options.h"
 #include "core/loader/sha256.h"
@@ -224,8 +226,26 @@ class Tuning {
     } else {
       among.climb();
     }
-    for (const Choice& choice : among.best(request_.top))
-      report_.proposals.push_back(explain(choice));
+    const OverloadTest overload{request_.goal, testbed_, tables_.deployment, report_.as_written};
+    report_.overload_clients = overload.clients();
+    std::map<Choice, Prediction> overloaded;
+    const auto holds_up = [&](const Choice& choice) {
+      if (overload.is_worse_than_file(predictions_.at(choice))) return false;
+      progress_.update("simulating a choice under more load");
+      const Result<Prediction> loaded = overload.predict(*candidates_.deployment(choice));
+      if (loaded) overloaded.emplace(choice, *loaded);
+      if (overload.holds_up(predictions_.at(choice), loaded)) return true;
+      fragile_.insert(choice);
+      return false;
+    };
+    for (const Choice& choice : among.best(request_.top, holds_up)) {
+      Proposal& proposal = report_.proposals.emplace_back(explain(choice));
+      if (overloaded.contains(choice)) proposal.overloaded = overloaded.at(choice);
+    }
+    report_.fragile = fragile_.size();
+    report_.keeps_file = report_.proposals.empty() && report_.as_written;
+    if (report_.keeps_file)
+      report_.proposals.push_back({*report_.as_written, {}, {"Keep the rules of the file."}});
   }
 
   /// The search has evaluated the choice without each one of its options.
@@ -240,7 +260,8 @@ class Tuning {
       simpler[i] = 0;
       const auto without = predictions_.find(simpler);
       const std::string effect =
-          without == predictions_.end()
+          fragile_.contains(simpler) ? "holds up under more load, unlike"
+          : without == predictions_.end()
               ? "is legal and completes the workload, unlike"
               : "gives " + comparison(request_.goal, proposal.prediction, without->second);
       proposal.reasons.push_back(fmt::format("{}: '{}' {} '{}'.", dimension.name, option, effect,
@@ -258,6 +279,7 @@ class Tuning {
   Testbed testbed_;
   TuneReport report_;
   std::map<Choice, Prediction> predictions_;
+  std::set<Choice> fragile_;  ///< They have failed the OverloadTest.
   std::atomic<std::size_t> finished_ = 0;
   ProgressLine progress_{"measuring"};
 };

@@ -6,6 +6,7 @@
 #include <cmath>
 #include <nlohmann/json.hpp>
 
+#include "apps/text/quantity.h"
 #include "core/text/text.h"
 
 namespace parley::tune {
@@ -62,6 +63,11 @@ std::string proposal_text(const TuneReport& report, std::size_t position) {
                         comparison(report.goal, proposal.prediction, *report.as_written));
   }
   text += '\n' + figures_of(proposal.prediction);
+  if (proposal.overloaded) {
+    text += fmt::format("#   With {} clients: {:.0f} operations/s; latency {:.2f} ms\n",
+                        report.overload_clients, proposal.overloaded->throughput,
+                        in_ms(proposal.overloaded->latency_mean));
+  }
   for (const std::string& reason : proposal.reasons) text += fmt::format("#   {}\n", reason);
   text += '\n' + proposal.toml;
   text.pop_back();
@@ -95,6 +101,12 @@ std::string report_text(const TuneReport& report) {
       report.goal, report.choices, report.simulated, report.stalled, report.refused);
   for (const std::string& one : report.left_out)
     text += fmt::format("# Left out: {}\n", printable(one));
+  if (report.fragile > 0) {
+    text += fmt::format("# Left out: {} that did not hold up with {} clients.\n",
+                        quantity(report.fragile, "choice"), report.overload_clients);
+  }
+  if (report.keeps_file)
+    return text + "# No choice is better than the file as written, so keep its rules.\n";
   if (report.as_written && cost_for(report.goal, *report.as_written) <=
                                1.01 * cost_for(report.goal, report.proposals.front().prediction)) {
     text += "# No choice is more than 1% better than the file as written.\n";
@@ -117,10 +129,14 @@ std::string report_json(const TuneReport& report) {
                {"simulated", report.simulated},
                {"stalled", report.stalled},
                {"refused", report.refused},
+               {"fragile", report.fragile},
+               {"overload_clients", report.overload_clients},
                {"left_out", report.left_out},
                {"paste_above_line", report.line == 0 ? Json{} : Json(report.line)}});
   for (const Proposal& proposal : report.proposals) {
     Json& one = json["best"].emplace_back(json_of(proposal.prediction));
+    one["overloaded"] = proposal.overloaded ? json_of(*proposal.overloaded) : Json{};
+    one["options"] = Json::object();
     for (const auto& [dimension, option] : proposal.options) one["options"][dimension] = option;
     one["reasons"] = proposal.reasons;
     one["toml"] = proposal.toml;

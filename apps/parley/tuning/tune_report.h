@@ -12,9 +12,10 @@ namespace parley::tune {
 
 struct Proposal {
   Prediction prediction;
-  std::vector<std::pair<std::string, std::string>> options;  ///< With their dimensions.
-  std::vector<std::string> reasons;
-  std::string toml;
+  std::vector<std::pair<std::string, std::string>> options{};  ///< With their dimensions.
+  std::vector<std::string> reasons{};
+  std::string toml{};
+  std::optional<Prediction> overloaded{};  ///< With TuneReport::overload_clients.
 };
 
 struct TuneReport {
@@ -31,7 +32,10 @@ struct TuneReport {
   std::size_t refused = 0;  ///< By the check of the deployment.
   std::size_t stalled = 0;
   std::vector<std::string> left_out{};  ///< Options that are illegal here, with the reasons.
+  std::size_t overload_clients = 0;
+  std::size_t fragile = 0;  ///< Choices that do not hold up with so many clients.
   std::vector<Proposal> proposals{};
+  bool keeps_file = false;  ///< No choice is as good, so the only proposal has no rules.
 };
 
 /// What the search minimizes.

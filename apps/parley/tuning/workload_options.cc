@@ -117,6 +117,7 @@ Status load_object(const TuneRequest& request, const Tables& tables, OperationWo
   if (tables.instance(load.instance)->name == resp_of(tables.deployment).object &&
       resp::DataCommands{*object}.has_batch() &&
       (tables.backend_guarantees(entry) & PARLEY_GUARANTEE_PARTITIONS) == 0) {
+    load.operation_bytes = operation_bytes;
     load.combined_max = std::min(resp::CallBatcher::commands_max / load.commands,
                                  resp::CallBatcher::bytes_max / operation_bytes);
   }

@@ -74,6 +74,28 @@ TEST_F(TuneTest, AGatewayWithAThinUplinkSendsEachRequestOnceAndPastedRulesDoAsPr
   EXPECT_EQ(checked.status, 0) << checked.output;
   EXPECT_EQ(tuned(pasted + setting + " --predict").at("as_written").at("throughput"),
             best.at("throughput"));
+  EXPECT_GT(best.at("overloaded").at("throughput"), 0.7 * best.at("throughput").get<double>());
+
+  // Every choice of this search replaces the pasted stage by direct sending.
+  const json again = tuned(pasted + setting + " --vary compress");
+  for (const json& each : again.at("best"))
+    EXPECT_GE(each.at("throughput"), again.at("as_written").at("throughput"));
+}
+
+TEST_F(TuneTest, ThroughputOnAThinLinkStaysNearItsPeak) {
+  const std::string gateway = "[[machine]]\nnodes = 'g1'\nuplink = '2Mbit'\n";
+  const std::string all = "bandwidth = '2Mbit'\n";
+  for (const auto& [file, network] : {std::pair{pbft_, gateway}, {pbft_, all}, {kv_, all}}) {
+    const std::string setting = file + " --predict --value-size 1000 --operations 600 --network " +
+                                write("thin.toml", "delay = '1ms'\n" + network) + " --clients ";
+    double peak = 0;
+    for (const int clients : {1, 8, 256}) {
+      const double rate =
+          tuned(setting + std::to_string(clients)).at("as_written").at("throughput");
+      EXPECT_GT(rate, 0.7 * peak) << file << ' ' << network << clients;
+      peak = std::max(peak, rate);
+    }
+  }
 }
 
 TEST_F(TuneTest, LatencyIsTheRoundTripsOfTheProtocol) {

@@ -48,6 +48,19 @@ TEST(TuneSearchTest, ProposesNoIllegalChoiceAndNoUselessOption) {
   EXPECT_TRUE(hopeless.best(3).empty());
 }
 
+TEST(TuneSearchTest, TheNextChoiceReplacesOneThatIsNotAcceptable) {
+  Search search = search_of({2, 2}, [](const Choice& choice) -> Score {
+    return 10 - 5 * static_cast<double>(choice[0]) + static_cast<double>(choice[1]);
+  });
+  search.exhaust();
+  // The second option is useless, except that it makes the first one acceptable.
+  EXPECT_EQ(search.best(2,
+                        [](const Choice& choice) {
+                          return choice != Choice{1, 0};
+                        }),
+            (std::vector<Choice>{{1, 1}, {0, 0}}));
+}
+
 TEST(TuneCostsTest, TheFitRecoversTheCostsOfItsSamples) {
   const ProtocolCosts real{{2'000, 0, 3'000, 500, 0, 8'000}};
   Prng prng{1};
