@@ -49,6 +49,12 @@ std::string arrived(std::string_view body, std::string_view evidence = "!") {
   return std::string{text_of(bytes)};
 }
 
+/// A frame as the kernel encodes it. The publication id 0 stands for a Send.
+Frame statement_frame(std::size_t size, std::uint64_t publication) {
+  const Statement statement{.issuer = PrincipalId{300}, .record = SharedBytes{Bytes(size)}};
+  return {encode_body(statement, {.publication = publication}), {}};
+}
+
 class LinksTest : public testing::Test {
  protected:
   explicit LinksTest(std::uint32_t nodes = 3) : cluster_{nodes} { cluster_.give_addresses(); }

@@ -57,7 +57,7 @@ struct Publisher {
     timers.on_step(output, now);
   }
   /// Returns false if the limit is reached before the timer fires.
-  bool await_timer(Duration limit = 1h) {
+  bool await_timer(Duration limit = 3600s) {
     for (Duration delay = 50ms; delay > Duration{}; delay = timers.postpone(key, now)) {
       now = std::min(now + delay, limit);
       if (now == limit) return false;
