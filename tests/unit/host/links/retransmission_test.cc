@@ -38,7 +38,20 @@ TEST(FramesInTransitTest, AConnectionTakesFewBytesOfCopiesUntilItHasDeliveredThe
   }
 }
 
-/// A node whose kernel asks for a retransmission every 50 ms.
+TEST(FramesInTransitTest, EqualSendsAllPassUnlessTheyAreLarge) {
+  for (const std::size_t size : {2'000U, 20'000U}) {
+    for (const StatementType type : {StatementType{1}, type_bundle}) {
+      const Frame frame{encode_body({.type = type, .record = SharedBytes{Bytes(size)}},
+                                    {.publication = type == type_bundle ? 1U : 0U}),
+                        {}};
+      FramesInTransit transit;
+      transit.add(frame, 1);
+      EXPECT_EQ(transit.is_needless(frame), size == 20'000) << type.value;
+    }
+  }
+}
+
+/// A node whose kernel asks for a retransmission after 50 ms, and doubles that time.
 struct Publisher {
   static constexpr TimerKey key{InstanceId{1}, TimerKey::Owner::Publication, 7};
 
@@ -57,8 +70,9 @@ struct Publisher {
     timers.on_step(output, now);
   }
   /// Returns false if the limit is reached before the timer fires.
-  bool await_timer(Duration limit = 3600s) {
-    for (Duration delay = 50ms; delay > Duration{}; delay = timers.postpone(key, now)) {
+  bool await_timer(Duration limit = 3600s, int repeats = 0) {
+    for (Duration delay = 50ms * (1 << repeats); delay > Duration{};
+         delay = timers.postpone(key, now)) {
       now = std::min(now + delay, limit);
       if (now == limit) return false;
     }
@@ -68,7 +82,7 @@ struct Publisher {
   int publish(Duration answer_time) {
     const Duration answered_at = now + answer_time;
     int repeats = 0;
-    for (send(); await_timer(answered_at); send()) ++repeats;
+    for (send(); await_timer(answered_at, repeats); send()) ++repeats;
     finish();
     return repeats;
   }
