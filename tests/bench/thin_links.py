@@ -8,7 +8,7 @@ tests/compatibility on the path.
 import argparse
 import asyncio
 import os
-import subprocess
+import shutil
 import sys
 import time
 from pathlib import Path
@@ -42,7 +42,8 @@ class Store(Parley):
                 + 'clients = "r4"\n'
             )
         self.deployment.write_text(text)
-        subprocess.run(["rm", "-r", self.folder / "keys", self.folder / "data"], capture_output=True)
+        for earlier in "keys", "data":
+            shutil.rmtree(self.folder / earlier, ignore_errors=True)
         execute(self.program, "keys", "gen", self.deployment)
 
     def start(self, *indexes: int) -> None:

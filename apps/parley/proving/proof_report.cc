@@ -97,7 +97,7 @@ std::vector<std::string> open_conjuncts(const ProofResult& result, const FailedG
     for (const char byte : files[span.source < files.size() ? span.source : 0].text) {
       if ((byte & 0xC0) != 0x80) ++place.column;
       const bool is_space = byte == ' ' || byte == '\t' || byte == '\r' || byte == '\n';
-      if (span.begin <= place && place < span.end && !(is_space && text.back() == ' '))
+      if (span.begin <= place && place < span.end && (!is_space || text.back() != ' '))
         text += is_space ? ' ' : byte;
       if (byte == '\n') place = {place.line + 1, 0};
     }

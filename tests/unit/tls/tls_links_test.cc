@@ -237,7 +237,7 @@ TEST_F(TlsLinksTest, NothingStaysBufferedWhileTheReceiverPauses) {
   const auto links_b = open(b, "b");
   ASSERT_TRUE(delivers_to_b(*links_a, "first"));
   at_b_.is_congested = true;
-  for (int i = 0; i < 1'000; ++i) links_a->send(b, frame(std::string(1'000, 'x')));
+  for (int i = 0; i < 1'000; ++i) links_a->send(b, frame(std::string(1'000, '\0')));
   links_a->flush();
   EXPECT_TRUE(run_until(loop_, [&] {
     links_b->resume(a);

@@ -49,7 +49,7 @@ class PhraseWriter {
     return Phrase{std::move(text), std::move(gaps_)};
   }
 
-  std::string gap(Name name) {
+  std::string gap(const Name& name) {
     auto found = std::ranges::find(gaps_, name.text, &Name::text);
     if (found == gaps_.end()) found = gaps_.insert(found, name);
     if (name.role != nowhere) found->role = name.role;

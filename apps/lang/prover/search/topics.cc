@@ -243,8 +243,9 @@ class TopicWriter {
         Thing& statement = result.emplace_back(node);
         statement.kind = ThingKind::Statement;
         statement.node_binder = correct(node.node_binder);
-        statement.binder =
-            ", " + item + " IN PUBLISHED SET OF [" + who + "] " + program_.records[record].name;
+        statement.binder = ", " + item;
+        statement.binder.append(" IN PUBLISHED SET OF [").append(who).append("] ");
+        statement.binder.append(program_.records[record].name);
         statement.own = parts_of(item, {.kind = TypeKind::Record, .index = record});
       }
     }

@@ -204,7 +204,7 @@ TEST_F(TcpLinksTest, FramesOfABurstArriveInOrder) {
   const auto links_b = open(b, at_b_, 2);
   links_a->dial({b});
   ASSERT_TRUE(run_until(loop_, [&] { return links_a->linked(b); }));
-  const std::string body(1'000, 'x');
+  const std::string body(1'000, '\0');  // It has no publication id, so all equal ones must pass.
   for (int i = 0; i < 5'000; ++i) links_a->send(b, frame(body, std::to_string(i)));
   links_a->flush();
   ASSERT_TRUE(run_until(loop_, [&] { return at_b_.frames.size() == 5'000; }));
