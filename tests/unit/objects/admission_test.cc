@@ -80,6 +80,17 @@ TEST(AdmissionWindowTest, TheWindowAndItsBatchesShrinkAfterSlowCallsEvenIfTheyFa
   }
 }
 
+TEST(AdmissionWindowTest, ASmallCallThatIsFastShrinksNeitherTheWindowNorItsBatches) {
+  AdmissionWindow window{1'024};
+  for (const std::size_t size : {100'000U, 10U}) {
+    const AdmissionWindow::Ticket ticket = window.begin(size, {});
+    window.measure(ticket, 0, {}, 1ms);
+    window.end(ticket);
+    EXPECT_GT(window.bytes(), 200'000U) << size;
+    EXPECT_GT(window.batch_bytes_max(), 200'000U) << size;
+  }
+}
+
 /// One call is in flight at a time, and each has a timeout of 5 s.
 struct AdmissionQueueTest : ::testing::Test {
   void add(std::function<bool()> is_awaited) {

@@ -21,6 +21,19 @@ Frame marked_frame(std::size_t size, std::uint8_t mark = 0) {
   return {body_of(record), {}};
 }
 
+TEST(FramesInTransitTest, AnEqualRecordOfAnotherInstanceOrTypeIsNoCopy) {
+  const auto frame_of = [](StatementType type, InstanceId instance) {
+    const Statement statement{
+        .instance = instance, .type = type, .record = SharedBytes{Bytes(2'000)}};
+    return Frame{encode_body(statement, {.publication = 1}), {}};
+  };
+  FramesInTransit transit;
+  transit.add(frame_of(StatementType{1}, InstanceId{1}), 1);
+  EXPECT_TRUE(transit.is_needless(frame_of(StatementType{1}, InstanceId{1})));
+  EXPECT_FALSE(transit.is_needless(frame_of(StatementType{2}, InstanceId{1})));
+  EXPECT_FALSE(transit.is_needless(frame_of(StatementType{1}, InstanceId{2})));
+}
+
 TEST(FramesInTransitTest, AConnectionTakesFewBytesOfCopiesUntilItHasDeliveredThem) {
   for (const auto& [size, copies] : {std::pair{100U, 10U}, {1'000U, 1U}, {100'000U, 0U}}) {
     FramesInTransit transit;
@@ -115,6 +128,20 @@ TEST(RetransmitTimersTest, NeededRetransmissionsAndRareWaitsDelayNoLaterOne) {
     if (i % 20 == 10) node.publish(840ms);
     ASSERT_EQ(node.publish_ignored(), 50ms) << i;
   }
+}
+
+TEST(RetransmitTimersTest, ALossSoonEndsAWaitThatHasBegun) {
+  Publisher node;
+  for (int i = 0; i < 20; ++i) node.publish(430ms);
+  node.send();
+  const Duration lost_at = node.now + 60ms;
+  node.now += 50ms;
+  // A loss does not wake the timer, so the node sees it only when the postponement is over.
+  while (node.now < lost_at)
+    node.now += std::max<Duration>(node.timers.postpone(Publisher::key, node.now), 1ms);
+  node.timers.on_loss(lost_at);
+  EXPECT_EQ(node.timers.postpone(Publisher::key, node.now), Duration{});
+  EXPECT_LE((node.now - lost_at) / 1ms, 50);
 }
 
 TEST(RetransmitTimersTest, ALossOrAPauseEndsTheWaiting) {
