@@ -165,10 +165,17 @@ void History::jump_to(std::int64_t revision, std::int64_t kept_revision) {
     const Version* const current = find(at->key());
     if (current != nullptr && current->moment() == at->moment()) moved.push_back(*at);
   }
-  bounds_.revision = revision - 1;
-  for (const Version& each : moved) put(each.key(), each.value(), each.lease());
+  std::uint32_t step = 0;
+  for (const Version& each : moved) {
+    add({{.revision = revision,
+          .created = each.created() > kept_revision ? revision : each.created(),
+          .number = each.number(),
+          .lease = each.lease(),
+          .step = step++},
+         each.key(),
+         each.value()});
+  }
   bounds_.revision = revision;
-  steps_ = 0;
   compact(revision);
 }
 

@@ -89,8 +89,8 @@ class History {
   bool is_sweeping() const { return bounds_.unswept.revision <= bounds_.compacted; }
   /// Frees what at most `count` changes have replaced.
   void sweep(std::size_t count);
-  /// Continues at a later revision, and compacts there. That revision writes the keys again whose
-  /// latest change is after `kept_revision`.
+  /// Continues at a later revision, and compacts there. In the current keys, that revision
+  /// replaces each one after `kept_revision`.
   void jump_to(std::int64_t revision, std::int64_t kept_revision);
 
   /// Adds a version of a snapshot. False: it is not later than all others, or in the future.

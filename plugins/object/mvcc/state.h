@@ -43,8 +43,8 @@ struct State {
   /// Makes this state the successor of one that clients may have seen, but that it does not
   /// continue: it gets higher numbers, and every watch of the other one ends as compacted.
   void leave_behind(const State& other);
-  /// Writes the keys that have changed after that revision again, with a revision that no client
-  /// has seen. A comparison with the revision of a lost write to such a key then fails.
+  /// Replaces the later revisions of the current keys by one that no client has seen. A comparison
+  /// with the revision of a lost write to such a key then fails.
   void renumber_after(std::int64_t revision);
 
  private:

@@ -356,6 +356,7 @@ TEST(MvccTest, AnUncommittedWriteThatIsKeptNeverHasTheRevisionOfALostOne) {
     survivor.ask(Op::Put, put("k", value).add(3, 1));
     survivor.ask(Op::Put, put("gone", value));
     survivor.ask(Op::Delete, Proto{}.add(1, "gone"));
+    survivor.ask(Op::Put, put("lock", value));
     survivor.object.on_uncommitted_kept(committed.object);
     Stamped installed{.now_ms = survivor.now_ms};
     ASSERT_TRUE(installed.object.restore(survivor.snapshot()));
@@ -364,6 +365,7 @@ TEST(MvccTest, AnUncommittedWriteThatIsKeptNeverHasTheRevisionOfALostOne) {
     const auto [modified, created, kept, lease] = pair_of(installed, "k");
     EXPECT_TRUE(seen.insert(modified).second) << modified;
     EXPECT_EQ(std::tuple(created, kept, lease), std::tuple(3, value, 1));
+    EXPECT_EQ(std::get<1>(pair_of(installed, "lock")), modified) << "its creation may be lost too";
     EXPECT_EQ(pair_of(installed, "other"), pair_of(committed, "other"));
     EXPECT_EQ(installed.ask(Op::Range, Proto{}.add(1, "gone")).fields().number(4), 0);
   }
