@@ -32,6 +32,7 @@ TEST(ClusterPastTest, AFirstHostThatIsReinstalledFromItsFirstFileFoundsNoSecondS
     cluster.nodes.machine(r1).has_first_keys = true;
     cluster.act([] {}, 2s);
     cluster.only_through = r1;
+    cluster.act([] {}, 400ms);  // The calls through other nodes end.
     cluster.start({r1});
     EXPECT_FALSE(cluster.serves(8s)) << cluster.log;
     EXPECT_PRED_FORMAT2(::testing::IsSubstring, "Give this host its current bundle", cluster.log);
