@@ -7,6 +7,7 @@
 #include <algorithm>
 
 #include "apps/lang/joined_files.h"
+#include "apps/parley/proving/z3_process.h"
 #include "apps/text/comma_separated.h"
 #include "apps/text/json_writer.h"
 #include "core/text/text.h"
@@ -114,6 +115,8 @@ std::string undecided_advice(const ProofResult& result) {
            (is_of_model(result) ? "narrow the types of the constants.\n"
                                 : "add:\nASSUME " + condition + ";\n");
   }
+  if (report.reason == time_limit_reason)
+    return "Raise --time-limit. The prover looks for the cause only after its last attempt.\n";
   if (report.causes.empty()) return "";
   return is_of_model(result)
              ? "Split a property into smaller lemmas.\n"

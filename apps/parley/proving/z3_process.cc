@@ -35,7 +35,7 @@ Result<std::string> Z3Process::run(const std::string& script) {
   int status = 0;
   for (int attempt = 0; attempt < z3_attempts_max; ++attempt) {
     if (std::chrono::steady_clock::now() >= deadline_)
-      return Error{ErrorCode::Unavailable, "--time-limit was reached"};
+      return Error{ErrorCode::Unavailable, time_limit_reason};
     if (child_ == 0 && !start()) return Error{ErrorCode::Io, "cannot start the solver"};
     std::string output;
     const Reply reply =

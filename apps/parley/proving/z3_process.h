@@ -15,6 +15,8 @@
 
 namespace parley {
 
+inline constexpr const char* time_limit_reason = "--time-limit was reached";
+
 class Z3Process {
  public:
   /// The time limit is for all scripts together.
