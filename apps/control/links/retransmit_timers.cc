@@ -4,6 +4,8 @@
 #include <algorithm>
 #include <array>
 
+#include "core/kernel/kernel_notes.h"
+
 namespace parley {
 namespace {
 
@@ -14,6 +16,15 @@ constexpr Duration work_per_byte = 1us;
 constexpr Duration work_max = 2s;
 /// A measurement ends when nothing has finished for this long, beyond a few of its own samples.
 constexpr Duration idle_max = 1s;
+/// A probe of 100 bytes allows the next one after 40 ms, and any probe after ten measured waits.
+constexpr int probe_pause_per_work = 400;
+constexpr int probe_pause_waits_max = 10;
+
+bool has_escalated(const NodeOutput& output) {
+  return std::ranges::any_of(output.notes, [](const NodeOutput::Noted& each) {
+    return each.note.declaration == &kernel_notes::stage_escalated;
+  });
+}
 
 Duration work_for(const NodeOutput& output) {
   std::size_t size = 0;
@@ -30,7 +41,10 @@ void RetransmitTimers::on_step(const NodeOutput& output, Duration now) {
     if (change.key.owner != TimerKey::Owner::Publication) continue;
     // A timer without jitter waits for a seal or paces a burst, so nothing has been sent yet.
     if (change.set && change.min < change.max) {
-      if (!work) work = work_for(output);
+      if (!work) {
+        work = work_for(output);
+        if (has_escalated(output)) measurements_[change.key.instance].escalates = true;
+      }
       Unfinished& publication = unfinished_.try_emplace(change.key, now, now).first->second;
       publication.last_sent = now;
       publication.work = *work;
@@ -43,7 +57,7 @@ void RetransmitTimers::on_step(const NodeOutput& output, Duration now) {
 void RetransmitTimers::on_loss(Duration time) {
   if (time <= lost_at_) return;
   lost_at_ = time;
-  measurements_.clear();
+  for (auto& [instance, each] : measurements_) each = {.escalates = each.escalates};
 }
 
 void RetransmitTimers::on_finished(InstanceId instance, const Unfinished& publication,
@@ -71,12 +85,28 @@ void RetransmitTimers::on_finished(InstanceId instance, const Unfinished& public
 
 Duration RetransmitTimers::measured_wait(InstanceId instance, Duration now) {
   const auto found = measurements_.find(instance);
-  if (found == measurements_.end()) return {};
-  const Measurement& measurement = found->second;
+  if (found == measurements_.end() || found->second.samples.empty()) return {};
+  Measurement& measurement = found->second;
   const Duration recent = std::max(2 * measurement.wait, 4 * measurement.samples.back());
   if (now - measurement.updated_at <= recent + idle_max) return measurement.wait;
-  measurements_.erase(found);
+  measurement = {.escalates = measurement.escalates};
   return {};
+}
+
+/// A protocol may end each statement when it publishes the next. Its measured wait is then always
+/// too long, and a verifier that the first stage leaves out would hear nothing. A few timers of an
+/// instance with stages therefore fire when the kernel asks.
+bool RetransmitTimers::takes_probe(InstanceId instance, const Unfinished& publication,
+                                   Duration now) {
+  const auto found = measurements_.find(instance);
+  if (found == measurements_.end()) return false;
+  Measurement& measurement = found->second;
+  if (!measurement.escalates || now < measurement.next_probe_at ||
+      now < publication.last_sent + publication.work)
+    return false;
+  measurement.next_probe_at = now + std::min(probe_pause_per_work * publication.work,
+                                             probe_pause_waits_max * measurement.wait);
+  return true;
 }
 
 Duration RetransmitTimers::postpone(const TimerKey& key, Duration now) {
@@ -85,7 +115,8 @@ Duration RetransmitTimers::postpone(const TimerKey& key, Duration now) {
   Unfinished& publication = found->second;
   const Duration due =
       publication.last_sent + std::max(publication.work, measured_wait(key.instance, now));
-  if (publication.last_sent > lost_at_ && now < due) return std::min(due - now, postponement_max);
+  if (publication.last_sent > lost_at_ && now < due && !takes_probe(key.instance, publication, now))
+    return std::min(due - now, postponement_max);
   publication.last_sent = now;
   return {};
 }

@@ -40,9 +40,12 @@ class RetransmitTimers {
     std::deque<Duration> samples{};  ///< The newest is last.
     Duration updated_at{};
     Duration wait{};
+    bool escalates = false;  ///< The instance has used a later stage of dissemination.
+    Duration next_probe_at{};
   };
 
   void on_finished(InstanceId instance, const Unfinished& publication, Duration now);
+  bool takes_probe(InstanceId instance, const Unfinished& publication, Duration now);
   Duration measured_wait(InstanceId instance, Duration now);
 
   std::map<TimerKey, Unfinished> unfinished_;

@@ -5,6 +5,7 @@
 
 #include "apps/control/links/frames_in_transit.h"
 #include "apps/control/links/retransmit_timers.h"
+#include "core/kernel/kernel_notes.h"
 
 namespace parley::retransmission_test {
 namespace {
@@ -70,11 +71,13 @@ struct Publisher {
 
   RetransmitTimers timers{};
   Duration now = 1s;
+  bool escalates = false;
 
   void send(std::size_t size = 100) {
     NodeOutput output;
     output.sends.push_back({PrincipalId{1}, marked_frame(size)});
     output.timers.push_back({key, true, 40ms, 60ms});
+    if (escalates) output.notes.push_back({{}, Note{&kernel_notes::stage_escalated}});
     timers.on_step(output, now);
   }
   void finish() {
@@ -142,6 +145,20 @@ TEST(RetransmitTimersTest, ALossSoonEndsAWaitThatHasBegun) {
   node.timers.on_loss(lost_at);
   EXPECT_EQ(node.timers.postpone(Publisher::key, node.now), Duration{});
   EXPECT_LE((node.now - lost_at) / 1ms, 50);
+}
+
+TEST(RetransmitTimersTest, SomeStatementsEscalateEvenIfEachEndsAfterTheSameTime) {
+  for (const auto& [size, least, most] : {std::tuple{100U, 100, 100}, {10'000U, 4, 10}}) {
+    Publisher node{.escalates = true};
+    int escalated = 0;
+    for (int i = 0; i < 100; ++i) {
+      const Duration ends_at = node.now + 90ms;
+      for (node.send(size); node.await_timer(ends_at); node.send(size)) ++escalated;
+      node.finish();
+    }
+    EXPECT_GE(escalated, least) << size;
+    EXPECT_LE(escalated, most) << size;
+  }
 }
 
 TEST(RetransmitTimersTest, ALossOrAPauseEndsTheWaiting) {
