@@ -13,7 +13,7 @@
 
 namespace parley::mommie {
 
-/// The values that a proof judges the constants by. A number without a default is near 0.
+/// The values of the constants that a proof uses. A number without a default is near 0.
 std::vector<Value> declared_constants(const Program& program);
 
 bool depends_only_on_constants(const Program& program, const Expr& expression);

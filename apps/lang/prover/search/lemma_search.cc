@@ -156,7 +156,7 @@ class LemmaSearch {
     return false;
   }
 
-  /// A lemma is older than those that were added for it, so it goes before they are judged.
+  /// A lemma is older than those that were added for it, so it goes before they are checked.
   void drop_needless() {
     for (auto entry = lemmas_.begin(); entry != lemmas_.end();)
       entry = is_needed(entry->first) ? std::next(entry) : lemmas_.erase(entry);
