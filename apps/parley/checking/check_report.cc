@@ -8,7 +8,9 @@
 
 #include "apps/lab/check/values_of.h"
 #include "apps/parley/checking/story_json.h"
+#include "apps/parley/server/output_screen.h"
 #include "apps/text/json_writer.h"
+#include "apps/text/text_table.h"
 
 namespace parley {
 namespace {
@@ -302,11 +304,14 @@ std::string search_text(const CheckReport& report, bool counts) {
                       report.seconds, per_second(found.states, report.seconds),
                       found.memory_bytes >> 20, found.member_states, found.performed);
   if (counts) {
-    text += "       states        steps  action\n";
+    TextTable table{.columns = {{"states", 11, true}, {"steps", 11, true}, {"action"}},
+                    .indent = 2};
     for (const ActionCount& action : found.actions) {
       if (action.steps == 0) continue;
-      text += fmt::format("{:>13}{:>13}  {}\n", action.states, action.steps, action.name);
+      table.rows.push_back(
+          {{std::to_string(action.states), std::to_string(action.steps), action.name}});
     }
+    text += table_text(table, output_screen());
   }
   if (found.chance_of_omission > 0) {
     text += fmt::format("  states compared by hash: the chance that one was missed is {:.1e}\n",

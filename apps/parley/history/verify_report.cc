@@ -6,8 +6,10 @@
 #include <algorithm>
 #include <set>
 
+#include "apps/parley/server/output_screen.h"
 #include "apps/text/json_writer.h"
 #include "apps/text/quantity.h"
+#include "apps/text/text_table.h"
 
 namespace parley {
 namespace {
@@ -44,32 +46,35 @@ std::string moment(const std::optional<std::int64_t>& time) {
   return time ? fmt::format("{:.9f}", static_cast<double>(*time) * 1e-9) : "";
 }
 
-std::string as_row(const VerifyReport& report, std::size_t number) {
+TableRow as_row(const VerifyReport& report, std::size_t number) {
   const Operation& operation = report.history.operations[number];
   const auto end = operation.answer ? operation.answer->time : operation.given_up;
   const std::string until = operation.answer ? moment(end) : "-";
-  return fmt::format("{:>8}  {:>7}  {:>16}  {:>16}  {} -> {}\n", operation.invoke.line,
-                     operation.invoke.process, moment(operation.invoke.time), until,
-                     words_of(operation), answer_of(operation));
+  return {{fmt::format("{}", operation.invoke.line), fmt::format("{}", operation.invoke.process),
+           moment(operation.invoke.time), until,
+           words_of(operation) + " -> " + answer_of(operation)}};
 }
 
 /// The last of many: those nearest to what went wrong.
 std::string rows_of(const VerifyReport& report, const std::vector<std::size_t>& operations,
                     std::size_t blocked) {
-  std::string text = fmt::format("{:>8}  {:>7}  {:>16}  {:>16}  {}\n", "line", "process",
-                                 "from (s)", "to (s)", "operation");
+  TextTable table{{{"line", 8, true},
+                   {"process", 7, true},
+                   {"from (s)", 16, true},
+                   {"to (s)", 16, true},
+                   {"operation"}}};
   std::size_t first = 0;
   if (operations.size() > operations_shown_max) {
     first = operations.size() - operations_shown_max;
-    text += fmt::format("{:>8}  the first {} are omitted; --json and --html include them\n", "...",
-                        first);
+    table.rows.push_back(
+        {{"...", "", "", "",
+          fmt::format("the first {} are omitted; --json and --html include them", first)}});
   }
   for (std::size_t i = first; i < operations.size(); ++i) {
-    std::string row = as_row(report, operations[i]);
-    if (operations[i] == blocked) row.insert(row.size() - 1, "   <-- cannot be linearized");
-    text += row;
+    TableRow& row = table.rows.emplace_back(as_row(report, operations[i]));
+    if (operations[i] == blocked) row.cells.back() += "   <-- cannot be linearized";
   }
-  return text;
+  return table_text(table, output_screen());
 }
 
 std::string as_text(const VerifyReport& report, const DeadEnd& end) {

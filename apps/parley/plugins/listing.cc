@@ -4,11 +4,12 @@
 #include <fmt/format.h>
 
 #include <algorithm>
-#include <array>
 
 #include "apps/host/startup/exit_codes.h"
+#include "apps/parley/server/output_screen.h"
 #include "apps/text/comma_separated.h"
 #include "apps/text/json_writer.h"
+#include "apps/text/text_table.h"
 #include "core/base/digest.h"
 #include "core/loader/loader.h"
 #include "core/loader/plugin_file.h"
@@ -65,9 +66,7 @@ void print_json(const PluginScan& scan) {
   fmt::print("{}", json.end_array().end_object().take());
 }
 
-using Row = std::array<std::string, 7>;
-
-Row row_of(const PluginFile& file) {
+std::vector<std::string> row_of(const PluginFile& file) {
   const std::string status = file.usable() ? "usable" : "refused";
   if (!file.facts) return {"?", printable(file.path.stem().string()), "?", "?", "?", "?", status};
   const PluginFacts& facts = *file.facts;
@@ -85,28 +84,16 @@ std::string words_of(const PluginFile& file) {
   return printable(PluginRefusal{file.path, *file.refusal}.message());
 }
 
-void print_row(const Row& row, const std::array<std::size_t, 7>& widths) {
-  for (std::size_t i = 0; i + 1 < row.size(); ++i) fmt::print("{:<{}}  ", row[i], widths[i]);
-  fmt::print("{}\n", row.back());
-}
-
 void print_table(const PluginScan& scan) {
-  std::vector<Row> rows = {
-      {"KIND", "NAME", "VERSION", "MATURITY", "FAULTS", "GUARANTEES", "STATUS"}};
-  for (const PluginFile& file : scan.files) rows.push_back(row_of(file));
-  std::array<std::size_t, 7> widths{};
-  for (const Row& row : rows) {
-    for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+  TextTable table{
+      headed_columns({"KIND", "NAME", "VERSION", "MATURITY", "FAULTS", "GUARANTEES", "STATUS"})};
+  for (const PluginFile& file : scan.files) {
+    TableRow& row = table.rows.emplace_back(TableRow{row_of(file)});
+    if (file.refusal) row.remarks.push_back(words_of(file));
+    if (!file.overrides.empty())
+      row.remarks.push_back(file.path.string() + " overrides the built-in plugin");
   }
-  print_row(rows[0], widths);
-  for (std::size_t i = 0; i < scan.files.size(); ++i) {
-    print_row(rows[i + 1], widths);
-    const PluginFile& file = scan.files[i];
-    if (file.refusal) fmt::print("    {}\n", words_of(file));
-    if (!file.overrides.empty()) {
-      fmt::print("    {} overrides the built-in plugin\n", printable(file.path.string()));
-    }
-  }
+  fmt::print("{}", table_text(table, output_screen()));
 }
 
 /// Empty when the file cannot be read.
@@ -146,40 +133,45 @@ std::string bounds_words(const PluginField& field) {
 }
 
 void print_tables(const PluginFacts& facts) {
-  fmt::print("configuration:\n");
+  TextTable fields{.columns = {{.width = 20}, {}}, .indent = 2, .gap = 1};
   for (const PluginField& field : facts.fields) {
     const std::string value = field.required ? "required" : "default " + field.default_value;
-    fmt::print("  {:<20} {} ({}{}): {}\n", field.name, field_type_word(field.type), value,
-               bounds_words(field), field.help);
+    fields.rows.push_back({{field.name, fmt::format("{} ({}{}): {}", field_type_word(field.type),
+                                                    value, bounds_words(field), field.help)}});
   }
-  fmt::print("notes:\n");
-  for (const PluginNote& note : facts.notes) fmt::print("  {:<32} {}\n", note.name, note.help);
+  TextTable notes{.columns = {{.width = 32}, {}}, .indent = 2, .gap = 1};
+  for (const PluginNote& note : facts.notes) notes.rows.push_back({{note.name, note.help}});
+  const Screen screen = output_screen();
+  fmt::print("configuration:\n{}notes:\n{}", table_text(fields, screen), table_text(notes, screen));
 }
 
 void print_inspection(const PluginFile& file) {
-  const auto line = [](const char* key, const std::string& value) {
-    fmt::print("{:<12} {}\n", key, value);
+  TextTable table{.columns = {{.width = 12}, {}}, .gap = 1};
+  const auto line = [&](const char* key, const std::string& value) {
+    table.rows.push_back({{key, value}});
   };
-  line("file", printable(file.path.string()));
+  line("file", file.path.string());
   line("sha256", sha256_of(file.path));
   line("status", file.usable() ? "usable" : "refused");
-  if (!file.facts) return;
-  const PluginFacts& facts = *file.facts;
-  line("kind", kind_words(facts.kind));
-  line("name", facts.name);
-  line("version", facts.version);
-  line("maturity", maturity_word(facts.maturity));
-  line("fault model", fault_model_word(facts.fault_model));
-  line("guarantees", comma_list(guarantee_words(facts.guarantees)));
-  if (facts.c_abi != 0) {
-    line("abi", fmt::format("C {}", facts.c_abi));
-  } else {
-    line("abi", fmt::format("{}.{}", facts.abi_major, facts.abi_minor));
-    line("api digest", facts.api_digest);
-    line("toolchain", facts.toolchain);
+  if (file.facts) {
+    const PluginFacts& facts = *file.facts;
+    line("kind", kind_words(facts.kind));
+    line("name", facts.name);
+    line("version", facts.version);
+    line("maturity", maturity_word(facts.maturity));
+    line("fault model", fault_model_word(facts.fault_model));
+    line("guarantees", comma_list(guarantee_words(facts.guarantees)));
+    if (facts.c_abi != 0) {
+      line("abi", fmt::format("C {}", facts.c_abi));
+    } else {
+      line("abi", fmt::format("{}.{}", facts.abi_major, facts.abi_minor));
+      line("api digest", facts.api_digest);
+      line("toolchain", facts.toolchain);
+    }
+    line("summary", facts.summary);
   }
-  line("summary", facts.summary);
-  print_tables(facts);
+  fmt::print("{}", table_text(table, output_screen()));
+  if (file.facts) print_tables(*file.facts);
 }
 
 }  // namespace

@@ -20,9 +20,11 @@
 #include "apps/host/startup/isolated_builds.h"
 #include "apps/host/startup/opened_deployment.h"
 #include "apps/parley/server/host_file.h"
+#include "apps/parley/server/output_screen.h"
 #include "apps/parley/verbs/verb.h"
 #include "apps/text/json_writer.h"
 #include "apps/text/quantity.h"
+#include "apps/text/text_table.h"
 #include "core/loader/loader.h"
 
 namespace parley::verbs {
@@ -170,11 +172,13 @@ int show(const KeysOptions& options) {
     fmt::print("{}", keys_json(keys));
     return exit_code::ok;
   }
+  TextTable table{.columns = {{.width = 10}, {.width = 14}, {.width = 26}, {}}, .gap = 1};
   for (const ListedKey& key : keys) {
-    fmt::print("{:<10} {:<14} {:<26} {}{}\n", key.node, key.mechanism, key.holds,
-               key.problem.empty() ? key.fingerprint : key.problem,
-               key.expiry.empty() ? "" : ", expires " + key.expiry);
+    table.rows.push_back({{key.node, key.mechanism, key.holds,
+                           (key.problem.empty() ? key.fingerprint : key.problem) +
+                               (key.expiry.empty() ? "" : ", expires " + key.expiry)}});
   }
+  fmt::print("{}", table_text(table, output_screen()));
   if (keys.empty()) fmt::print("this deployment needs no keys\n");
   return exit_code::ok;
 }

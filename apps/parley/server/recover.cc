@@ -12,9 +12,11 @@
 #include "apps/host/startup/opened_deployment.h"
 #include "apps/parley/server/change_client.h"
 #include "apps/parley/server/found_cluster.h"
+#include "apps/parley/server/output_screen.h"
 #include "apps/parley/server/recover_advice.h"
 #include "apps/parley/server/status_query.h"
 #include "apps/parley/verbs/verb.h"
+#include "apps/text/text_table.h"
 #include "core/text/text.h"
 
 namespace parley::verbs {
@@ -27,17 +29,10 @@ struct RecoverOptions {
 };
 
 void print_recovery_plan(const recover::RecoveryView& plan) {
-  std::vector<std::vector<std::string>> rows{{"OBJECT", "NODE", "COPY"}};
-  rows.insert(rows.end(), plan.copies.begin(), plan.copies.end());
-  std::size_t object_width = 0;
-  std::size_t node_width = 0;
-  for (const std::vector<std::string>& row : rows) {
-    object_width = std::max(object_width, row.at(0).size());
-    node_width = std::max(node_width, row.at(1).size());
-  }
-  for (const std::vector<std::string>& row : rows)
-    fmt::print("{:<{}}  {:<{}}  {}\n", row.at(0), object_width, row.at(1), node_width, row.at(2));
-  fmt::print("\n");
+  TextTable table{headed_columns({"OBJECT", "NODE", "COPY"})};
+  for (const std::vector<std::string>& copy : plan.copies)
+    table.rows.push_back({{copy.at(0), copy.at(1), copy.at(2)}});
+  fmt::print("{}\n", table_text(table, output_screen()));
   for (const std::string& action : plan.actions) fmt::print("{}\n", action);
   fmt::print("\nWhat may be lost:\n");
   for (const std::string& loss : plan.losses) fmt::print("  {}\n", loss);

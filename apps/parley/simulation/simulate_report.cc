@@ -6,8 +6,10 @@
 #include <algorithm>
 
 #include "apps/parley/campaign/checks_report.h"
+#include "apps/parley/server/output_screen.h"
 #include "apps/text/comma_separated.h"
 #include "apps/text/json_writer.h"
+#include "apps/text/text_table.h"
 #include "core/text/text.h"
 
 namespace parley {
@@ -41,17 +43,29 @@ std::vector<std::string> behaviours_of(const RunReport& run) {
   return names;
 }
 
+/// A table of runs and their violations, with a last column for a remark.
+TextTable verdicts_table() {
+  return {.columns = {{.width = 20}, {"", 8, true}, {.width = 5}, {"", 4, true}, {.width = 11}, {}},
+          .indent = 2,
+          .gap = 1};
+}
+
+TableRow verdict_row(std::string_view name, std::uint64_t runs, std::uint64_t violations) {
+  return {{std::string{name}, std::to_string(runs), runs == 1 ? "run" : "runs",
+           std::to_string(violations), violations == 1 ? "violation" : "violations"}};
+}
+
 std::string behaviours_text(const CampaignReport& report) {
-  std::string out = report.behaviours.empty() ? "" : "Byzantine behaviours:\n";
+  if (report.behaviours.empty()) return {};
+  TextTable table = verdicts_table();
   for (const auto& [behaviour, verdict] : report.behaviours) {
-    out += fmt::format("  {:<20} {:>8} {:<4}  {:>4} {:<10}  {}\n", name_of(behaviour), verdict.runs,
-                       verdict.runs == 1 ? "run" : "runs", verdict.violations,
-                       verdict.violations == 1 ? "violation" : "violations",
-                       verdict.actions == 0 ? "never acted"
-                                            : count_text(verdict.actions, "action") + " in " +
-                                                  count_text(verdict.runs_acted, "run"));
+    table.rows.push_back(verdict_row(name_of(behaviour), verdict.runs, verdict.violations));
+    table.rows.back().cells.push_back(verdict.actions == 0
+                                          ? "never acted"
+                                          : count_text(verdict.actions, "action") + " in " +
+                                                count_text(verdict.runs_acted, "run"));
   }
-  return out;
+  return "Byzantine behaviours:\n" + table_text(table, output_screen());
 }
 
 void write_behaviours(JsonWriter& json, const CampaignReport& report) {
@@ -189,12 +203,11 @@ void write_shard(JsonWriter& json, const SimulateOutcome& outcome, const ShardRe
 
 std::string statistics_text(const SimulateOutcome& outcome) {
   const CampaignReport& report = outcome.report;
+  TextTable classes = verdicts_table();
+  for (const auto& [fault, verdict] : report.classes)
+    classes.rows.push_back(verdict_row(name_of(fault), verdict.runs, verdict.violations));
   std::string out = report.classes.empty() ? "" : "fault classes:\n";
-  for (const auto& [fault, verdict] : report.classes) {
-    out += fmt::format("  {:<20} {:>8} {:<4}  {:>4} {}\n", name_of(fault), verdict.runs,
-                       verdict.runs == 1 ? "run" : "runs", verdict.violations,
-                       verdict.violations == 1 ? "violation" : "violations");
-  }
+  out += table_text(classes, output_screen());
   out +=
       fmt::format("{} in {:.2f} s: {} per second; {:.0f} s of virtual time\n",
                   count_text(report.machine_steps, "machine step"), seconds(outcome.elapsed),

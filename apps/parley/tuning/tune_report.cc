@@ -6,7 +6,9 @@
 #include <cmath>
 #include <nlohmann/json.hpp>
 
+#include "apps/parley/server/output_screen.h"
 #include "apps/text/quantity.h"
+#include "apps/text/text_table.h"
 #include "core/text/text.h"
 
 namespace parley::tune {
@@ -145,19 +147,24 @@ std::string report_json(const TuneReport& report) {
 }
 
 std::string mechanisms_text(const Costs& costs) {
-  constexpr const char* row = "{:<16} {:>9} {:>9} {:>7} {:>9} {:>14} {:>9}\n";
-  std::string text = fmt::format(row, "mechanism", "seal us", "check us", "bytes", "batch us",
-                                 "next check us", "serve us");
+  TextTable table{.columns = {{"mechanism", 16},
+                              {"seal us", 9, true},
+                              {"check us", 9, true},
+                              {"bytes", 7, true},
+                              {"batch us", 9, true},
+                              {"next check us", 14, true},
+                              {"serve us", 9, true}},
+                  .gap = 1};
   const auto time = [](std::int64_t nanoseconds) {
     return nanoseconds == 0 ? "-" : fmt::format("{:.1f}", in_us(nanoseconds));
   };
   for (const auto& [name, one] : costs.mechanisms) {
     const std::string more = one.bytes_verifier == 0 ? "" : fmt::format("+{}", one.bytes_verifier);
-    text += fmt::format(row, name, time(one.seal), time(one.check),
-                        fmt::format("{}{}", one.bytes, more), time(one.batch),
-                        time(one.check_batched), time(one.serve));
+    table.rows.push_back(
+        {{name, time(one.seal), time(one.check), fmt::format("{}{}", one.bytes, more),
+          time(one.batch), time(one.check_batched), time(one.serve)}});
   }
-  return text;
+  return table_text(table, output_screen());
 }
 
 std::string mechanisms_json(const Costs& costs) {
