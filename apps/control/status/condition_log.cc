@@ -1,8 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/control/status/condition_log.h"
 
-#include "apps/control/health/condition.h"
-
 namespace parley {
 
 ConditionLog::ConditionLog(NodeEnvironment& environment, const StatusReporter& reporter)
@@ -12,22 +10,10 @@ ConditionLog::ConditionLog(NodeEnvironment& environment, const StatusReporter& r
 
 void ConditionLog::poll() {
   start();
-  std::map<std::string, unsigned> earlier = std::exchange(polls_, {});
-  bool is_unready = false;
-  for (const dashboard::ConditionView& each : reporter_.conditions()) {
-    is_unready = is_unready || each.effect == effect_name(ConditionEffect::Unready);
-    const std::string subject =
-        "condition " + each.name + (each.instance.empty() ? "" : " of " + each.instance);
-    const unsigned polls = earlier[subject] + 1;
-    if (polls_.emplace(subject, polls).second && polls == polls_before_logging)
-      environment_.log(LogLevel::Warning, subject + ": " + each.remedy);
-  }
-  for (const auto& [subject, polls] : earlier) {
-    // A node that cannot serve does not see its lesser conditions.
-    if (is_unready && polls >= polls_before_logging) polls_.emplace(subject, polls);
-    if (polls >= polls_before_logging && !polls_.contains(subject))
-      environment_.log(LogLevel::Info, subject + " has cleared");
-  }
+  const LastingConditions::Lines lines =
+      lasting_.poll(reporter_.conditions(), reporter_.is_change_running());
+  for (const std::string& line : lines.begun) environment_.log(LogLevel::Warning, line);
+  for (const std::string& line : lines.cleared) environment_.log(LogLevel::Info, line);
 }
 
 }  // namespace parley

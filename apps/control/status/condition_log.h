@@ -3,6 +3,7 @@
 // Logs each condition that lasts, with its remedy, and its end.
 #pragma once
 
+#include "apps/control/status/lasting_conditions.h"
 #include "apps/control/status/status_reporter.h"
 
 namespace parley {
@@ -12,19 +13,15 @@ class ConditionLog {
   /// The references outlive it.
   ConditionLog(NodeEnvironment& environment, const StatusReporter& reporter);
 
-  void start() { timer_->start_after(poll_interval); }
+  void start() { timer_->start_after(LastingConditions::poll_interval); }
   void stop() { timer_->cancel(); }
 
  private:
-  static constexpr Duration poll_interval = 2s;
-  /// A start or an election takes less time.
-  static constexpr unsigned polls_before_logging = 3;
-
   void poll();
 
   NodeEnvironment& environment_;
   const StatusReporter& reporter_;
-  std::map<std::string, unsigned> polls_;  ///< By the condition's name and instance.
+  LastingConditions lasting_;
   std::unique_ptr<ServiceDriver::Timer> timer_;
 };
 

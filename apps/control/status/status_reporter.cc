@@ -204,6 +204,12 @@ std::vector<dashboard::ConditionView> StatusReporter::conditions() const {
   return dashboard::conditions_of_node(name(environment_.self()), report());
 }
 
+bool StatusReporter::is_change_running() const {
+  if (control_.revisions() == nullptr) return false;
+  const revision::SharedRevision current = control_.revisions()->reconciler().progress().revision;
+  return current->failure.empty() && current->steps_done < current->steps.size();
+}
+
 dashboard::InstanceView StatusReporter::view_of_instance(const InstanceRoute& route) const {
   dashboard::InstanceView view{.name = route.name};
   add_quorum(route, view);

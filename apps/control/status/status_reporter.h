@@ -25,6 +25,8 @@ class StatusReporter {
   dashboard::NodeReport report() const;
   /// Those that the node can tell without asking its peers for their reports.
   std::vector<dashboard::ConditionView> conditions() const;
+  /// Whether a change has steps left, and has not been abandoned.
+  bool is_change_running() const;
   PrincipalSet shown_nodes() const;
   dashboard::ClusterStatus cluster_status(const PrincipalSet& shown,
                                           const StatusOfNode& status_of) const;
