@@ -24,6 +24,7 @@ struct StatusOptions {
   std::vector<std::string> directories;
   bool json = false;
   bool watch = false;
+  bool verbose = false;
 };
 
 int exit_code_for(dashboard::ClusterHealth health) {
@@ -60,8 +61,9 @@ int show_status(const StatusOptions& options,
       if (!options.watch) return code;
       continue;
     }
-    const std::string text =
-        options.json ? dashboard::encode_status(*status) + '\n' : status_text(*status);
+    const std::string text = options.json
+                                 ? dashboard::encode_status(*status) + '\n'
+                                 : status_text(*status, output_status_view(options.verbose));
     const std::string shown = redraws                          ? "\x1b[H\x1b[2J" + text
                               : options.watch && !options.json ? text + '\n'
                                                                : text;
@@ -80,7 +82,10 @@ int print_status(const StatusOptions& options) {
   // The nodes do not depend on the file, so they may be running.
   const auto status =
       options.json ? std::nullopt : query_local_status(configured_directories(options.deployment));
-  if (status) static_cast<void>(std::fputs(status_text(*status).c_str(), stdout));
+  if (status) {
+    const std::string text = status_text(*status, output_status_view(options.verbose));
+    static_cast<void>(std::fputs(text.c_str(), stdout));
+  }
   return exit_code_of(reading);
 }
 
@@ -100,6 +105,8 @@ void add_status(CLI::App& app, Action& action) {
                    "A node's `metrics` address ([http://]HOST:PORT), or a deployment file")
       ->required();
   verb->add_flag("--json", options->json, "Print JSON, one line per status");
+  verb->add_flag("-v,--verbose", options->verbose,
+                 "At a terminal, print all tables and columns, as in a pipe");
   verb->add_flag("-w,--watch", options->watch, "Repeat every 2 seconds until interrupted");
   add_directories(*verb, options->directories);
   verb->callback([&action, options] { action = [options] { return print_status(*options); }; });

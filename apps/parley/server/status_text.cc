@@ -6,12 +6,16 @@
 #include <algorithm>
 #include <array>
 #include <ctime>
+#include <filesystem>
 #include <set>
 
 #include "apps/control/status/diagnosis.h"
 #include "apps/control/status/summary.h"
 #include "apps/host/dashboard/status_json.h"
+#include "apps/parley/server/output_screen.h"
 #include "apps/text/comma_separated.h"
+#include "apps/text/quantity.h"
+#include "apps/text/text_table.h"
 #include "core/text/text.h"
 
 namespace parley {
@@ -25,23 +29,39 @@ using TextRow = std::vector<std::string>;
 constexpr std::size_t printed_events_max = 8;
 constexpr std::size_t printed_names_max = 5;
 constexpr std::size_t printed_counts_max = 8;
+/// With them, a report on a few objects has at most 24 lines.
+constexpr std::size_t brief_nodes_max = 9;
 
-/// The first row is the heading. A table without other rows is left out.
-std::string aligned(const std::vector<TextRow>& rows) {
-  if (rows.size() < 2) return {};
-  std::vector<std::size_t> widths(rows.front().size());
-  for (const TextRow& row : rows) {
-    for (std::size_t i = 0; i < row.size(); ++i) widths[i] = std::max(widths[i], row[i].size());
+bool is_brief(const StatusView& view) {
+  return view.screen.is_terminal() && !view.is_verbose;
+}
+
+/// A table without rows is left out.
+std::string section(const TextTable& table, const StatusView& view) {
+  return table.rows.empty() ? "" : '\n' + table_text(table, view.screen);
+}
+
+/// A brief report may leave out the `dispensable` columns, the first one first.
+TextTable status_table(const TextRow& headings, const TextRow& dispensable,
+                       const StatusView& view) {
+  TextTable table{headed_columns(headings)};
+  if (!is_brief(view)) return table;
+  for (TableColumn& column : table.columns) {
+    column.dispensability =
+        static_cast<unsigned>(dispensable.end() - std::ranges::find(dispensable, column.heading));
   }
-  std::string text = "\n";
-  for (const TextRow& row : rows) {
-    for (std::size_t i = 0; i < row.size(); ++i) {
-      text += fmt::format("{:<{}}", printable(row[i]), widths[i] + 2);
-    }
-    text.erase(text.find_last_not_of(' ') + 1);
-    text += '\n';
+  return table;
+}
+
+/// A line of prose. The nodes name a page of the manual by a relative path, which a person at a
+/// terminal could not open.
+std::string prose_line(std::string text, const StatusView& view) {
+  constexpr std::string_view page = " docs/";
+  for (std::size_t at = text.find(page); at != std::string::npos && !view.manual_folder.empty();
+       at = text.find(page, at + view.manual_folder.size() + page.size())) {
+    text.insert(at + 1, view.manual_folder + '/');
   }
-  return text;
+  return printable(text) + '\n';
 }
 
 std::string short_list(const std::vector<std::string>& names) {
@@ -73,9 +93,10 @@ std::string rounded_seconds(std::uint64_t seconds) {
   return fmt::format("{} days", seconds / 86'400);
 }
 
-TextRow node_row(const ClusterStatus& status, const NodeStatus& node) {
+TextRow node_cells(const ClusterStatus& status, const NodeStatus& node, const Screen& screen) {
   TextRow row{node.name, dashboard::word_of(node.state)};
-  if (!node.answers()) return row;
+  // Whether an earlier report is at hand, `stale` or `unreachable`, matters only to programs.
+  if (!node.answers()) return screen.is_terminal() ? TextRow{node.name, "no answer"} : row;
   const dashboard::NodeReport& report = *node.report;
   std::vector<std::string> roles;
   std::optional<std::uint64_t> lag;
@@ -96,15 +117,40 @@ TextRow node_row(const ClusterStatus& status, const NodeStatus& node) {
   return row;
 }
 
-std::string nodes_text(const ClusterStatus& status) {
-  std::vector<TextRow> rows{{"NODE", "STATE", "ROLE", "LAG", "COMMANDS/S", "P99", "MEMORY", "DATA",
-                             "DISK FREE", "SYNC P99"}};
-  std::string reasons;
+TextTone tone_of_node(const NodeStatus& node) {
+  if (!node.answers()) return TextTone::Bad;
+  return node.state == dashboard::NodeState::Ready ? TextTone::Good : TextTone::Caution;
+}
+
+/// A brief report lists every node with a fault and every leader, and as many others as fit.
+std::vector<const NodeStatus*> listed_nodes(const ClusterStatus& status, const StatusView& view) {
+  const auto is_notable = [&](const NodeStatus& node) {
+    return node.state != dashboard::NodeState::Ready ||
+           std::ranges::count(status.instances, node.name, &InstanceStatus::leader) > 0;
+  };
+  auto count = static_cast<std::size_t>(std::ranges::count_if(status.nodes, is_notable));
+  std::vector<const NodeStatus*> listed;
   for (const NodeStatus& node : status.nodes) {
-    rows.push_back(node_row(status, node));
-    if (!node.reason.empty()) reasons += printable(node.name + ": " + node.reason) + '\n';
+    if (!is_brief(view) || is_notable(node) || count++ < brief_nodes_max) listed.push_back(&node);
   }
-  return aligned(rows) + (reasons.empty() ? "" : '\n' + reasons);
+  return listed;
+}
+
+std::string nodes_text(const ClusterStatus& status, const StatusView& view) {
+  TextTable table =
+      status_table({"NODE", "STATE", "ROLE", "LAG", "COMMANDS/S", "P99", "MEMORY", "DATA",
+                    "DISK FREE", "SYNC P99"},
+                   {"DATA", "SYNC P99", "P99", "MEMORY", "DISK FREE", "COMMANDS/S"}, view);
+  std::string reasons;
+  for (const NodeStatus* node : listed_nodes(status, view)) {
+    table.rows.push_back(
+        {node_cells(status, *node, view.screen), {TextTone::Plain, tone_of_node(*node)}});
+    if (!node->reason.empty()) reasons += prose_line(node->name + ": " + node->reason, view);
+  }
+  std::string text = section(table, view);
+  if (const std::size_t others = status.nodes.size() - table.rows.size(); others > 0)
+    text += quantity(others, "more node is", "more nodes are") + " ready.\n";
+  return text + (reasons.empty() ? "" : '\n' + reasons);
 }
 
 /// Silent peers come first, and then the slowest, because a long list is cut short.
@@ -129,18 +175,19 @@ std::map<std::string, std::string> client_addresses(const dashboard::Addresses& 
   return columns;
 }
 
-std::string connections_text(const ClusterStatus& status) {
+std::string connections_text(const ClusterStatus& status, const StatusView& view) {
   std::set<std::string> ports;
   for (const NodeStatus& node : status.nodes) {
     for (const auto& [heading, address] : client_addresses(node.addresses)) ports.insert(heading);
   }
   if (ports.empty()) ports.insert("REDIS");
-  std::vector<TextRow> rows{{"NODE", "LINK"}};
-  rows.front().insert(rows.front().end(), ports.begin(), ports.end());
-  rows.front().insert(rows.front().end(), {"HTTP", "ROUND TRIPS"});
-  std::vector<TextRow> certificates{{"NODE", "CERTIFICATE", "EXPIRES IN"}};
+  TextRow headings{"NODE", "LINK"};
+  headings.insert(headings.end(), ports.begin(), ports.end());
+  headings.insert(headings.end(), {"HTTP", "ROUND TRIPS"});
+  TextTable table{headed_columns(headings)};
+  TextTable certificates{headed_columns({"NODE", "CERTIFICATE", "EXPIRES IN"})};
   for (const NodeStatus& node : status.nodes) {
-    TextRow& row = rows.emplace_back(TextRow{node.name, node.addresses.link});
+    TextRow& row = table.rows.emplace_back(TableRow{{node.name, node.addresses.link}}).cells;
     std::map<std::string, std::string> addresses = client_addresses(node.addresses);
     for (const std::string& heading : ports) row.push_back(addresses[heading]);
     row.push_back(node.addresses.http);
@@ -148,12 +195,12 @@ std::string connections_text(const ClusterStatus& status) {
     if (!node.answers() || !node.report) continue;
     row.push_back(round_trips_text(node.report->links));
     for (const auto& [use, seconds] : node.report->certificate_seconds_left) {
-      certificates.push_back(
-          {node.name, use,
-           seconds <= 0 ? "expired" : rounded_seconds(static_cast<std::uint64_t>(seconds))});
+      certificates.rows.push_back(
+          {{node.name, use,
+            seconds <= 0 ? "expired" : rounded_seconds(static_cast<std::uint64_t>(seconds))}});
     }
   }
-  return aligned(rows) + aligned(certificates);
+  return section(table, view) + section(certificates, view);
 }
 
 /// The most frequent names, summed over the nodes that answer.
@@ -195,29 +242,41 @@ const char* availability_of(const InstanceStatus& instance) {
   return instance.available ? "available" : "unavailable";
 }
 
-std::string instances_text(const ClusterStatus& status) {
-  std::vector<TextRow> rows{
-      {"INSTANCE", "KIND", "STATE", "LEADER", "TOLERATES", "KEYS", "QUOTA", "BACKUP", "PLUGINS"}};
-  std::vector<TextRow> comparisons{{"OBJECT", "COMPARED", "REPLICAS"}};
-  std::vector<TextRow> firings{{"INSTANCE", "TRANSITION", "FIRINGS"}};
-  std::vector<TextRow> groups{{"HIERARCHY", "LEVEL", "GROUP", "MEMBERS (LEADER FIRST)"}};
+std::string instances_text(const ClusterStatus& status, const StatusView& view) {
+  TextTable table = status_table(
+      {"INSTANCE", "KIND", "STATE", "LEADER", "TOLERATES", "KEYS", "QUOTA", "BACKUP", "PLUGINS"},
+      {"KIND", "BACKUP", "QUOTA", "KEYS"}, view);
   for (const InstanceStatus& instance : status.instances) {
     std::string quota =
         rounded_bytes(instance.quota_used_bytes) + " of " + rounded_bytes(instance.quota_bytes);
     if (instance.caches.exist)
       quota += ", " + rounded_bytes(instance.caches.evictable_bytes) + " evictable";
-    rows.push_back({instance.name, instance.kind, availability_of(instance),
-                    instance.leader.empty() ? "-" : instance.leader,
-                    dashboard::tolerance_in_words(instance.tolerance),
-                    instance.keys < 0 ? "-" : std::to_string(instance.keys),
-                    instance.quota_bytes == 0 ? "-" : quota,
-                    latest_backup_text(status, instance.name), comma_list(instance.plugins)});
+    table.rows.push_back(
+        {{instance.name, instance.kind, availability_of(instance),
+          instance.leader.empty() ? "-" : instance.leader,
+          dashboard::tolerance_in_words(instance.tolerance),
+          instance.keys < 0 ? "-" : std::to_string(instance.keys),
+          instance.quota_bytes == 0 ? "-" : quota, latest_backup_text(status, instance.name),
+          comma_list(instance.plugins)},
+         {TextTone::Plain, TextTone::Plain, instance.available ? TextTone::Good : TextTone::Bad,
+          TextTone::Plain,
+          instance.tolerance.failures == 0 ? TextTone::Caution : TextTone::Plain}});
+  }
+  return section(table, view);
+}
+
+std::string instance_details_text(const ClusterStatus& status, const StatusView& view) {
+  TextTable comparisons{headed_columns({"OBJECT", "COMPARED", "REPLICAS"})};
+  TextTable firings{headed_columns({"INSTANCE", "TRANSITION", "FIRINGS"})};
+  TextTable groups{headed_columns({"HIERARCHY", "LEVEL", "GROUP", "MEMBERS (LEADER FIRST)"})};
+  for (const InstanceStatus& instance : status.instances) {
     if (const dashboard::Comparison& latest = instance.comparison; !latest.outcome.empty()) {
       const std::string age = rounded_seconds(latest.age_seconds) + " ago";
-      comparisons.push_back({instance.name, latest.position == 0 ? "-" : age, latest.summary});
+      comparisons.rows.push_back(
+          {{instance.name, latest.position == 0 ? "-" : age, latest.summary}});
     }
     for (const dashboard::Firings& fired : instance.firings) {
-      firings.push_back({instance.name, fired.transition, std::to_string(fired.count)});
+      firings.rows.push_back({{instance.name, fired.transition, std::to_string(fired.count)}});
     }
     for (const dashboard::Group& group : instance.groups) {
       std::vector<std::string> members;
@@ -225,15 +284,15 @@ std::string instances_text(const ClusterStatus& status) {
       for (const dashboard::GroupMember& member : group.members) {
         members.push_back(member.host + (member.full ? "" : " (candidate)"));
       }
-      groups.push_back({instance.name, std::to_string(group.level + 1),
-                        std::to_string(group.position + 1), comma_list(members)});
+      groups.rows.push_back({{instance.name, std::to_string(group.level + 1),
+                              std::to_string(group.position + 1), comma_list(members)}});
     }
   }
-  return aligned(rows) + aligned(comparisons) + aligned(firings) + aligned(groups);
+  return section(comparisons, view) + section(firings, view) + section(groups, view);
 }
 
-std::string routes_text(const ClusterStatus& status) {
-  std::vector<TextRow> rows{{"ROUTE", "FROM", "TO", "LINK", "MECHANISMS", "DISSEMINATION"}};
+std::string routes_text(const ClusterStatus& status, const StatusView& view) {
+  TextTable table{headed_columns({"ROUTE", "FROM", "TO", "LINK", "MECHANISMS", "DISSEMINATION"})};
   for (const dashboard::Route& route : status.routes) {
     std::string mechanisms = comma_list(route.mechanisms);
     if (!route.non_repudiation.empty()) {
@@ -243,10 +302,10 @@ std::string routes_text(const ClusterStatus& status) {
     for (const dashboard::RouteStage& stage : route.dissemination) {
       chain += stage.disseminator + ", after " + stage.escalate_after + ' ';
     }
-    rows.push_back({route.instance, short_list(route.from), short_list(route.to), route.link,
-                    mechanisms, chain + "all at once"});
+    table.rows.push_back({{route.instance, short_list(route.from), short_list(route.to), route.link,
+                           mechanisms, chain + "all at once"}});
   }
-  return aligned(rows);
+  return section(table, view);
 }
 
 std::string plugins_text(const ClusterStatus& status) {
@@ -268,7 +327,7 @@ std::string local_time(std::int64_t time_ms) {
   return {text.data(), std::strftime(text.data(), text.size(), "%F %T", &parts)};
 }
 
-std::string events_text(const ClusterStatus& status) {
+std::string events_text(const ClusterStatus& status, const StatusView& view) {
   std::vector<RecentEvent> events;
   for (const NodeStatus& node : status.nodes) {
     if (!node.report) continue;
@@ -278,31 +337,66 @@ std::string events_text(const ClusterStatus& status) {
     }
   }
   std::ranges::stable_sort(events, {}, &RecentEvent::time_ms);
-  std::vector<TextRow> rows{{"TIME", "NODE", "LEVEL", "EVENT"}};
+  TextTable table{headed_columns({"TIME", "NODE", "LEVEL", "EVENT"})};
   for (std::size_t i = events.size() - std::min(events.size(), printed_events_max);
        i < events.size(); ++i) {
-    rows.push_back(
-        {local_time(events[i].time_ms), events[i].source, events[i].level, events[i].text});
+    table.rows.push_back(
+        {{local_time(events[i].time_ms), events[i].source, events[i].level, events[i].text}});
   }
-  return aligned(rows);
+  return section(table, view);
+}
+
+TextTone tone_of_health(dashboard::ClusterHealth health) {
+  if (health == dashboard::ClusterHealth::Healthy) return TextTone::Good;
+  return health == dashboard::ClusterHealth::Unavailable ? TextTone::Bad : TextTone::Caution;
+}
+
+std::string verdict_text(const ClusterStatus& status, const StatusView& view) {
+  std::string text =
+      printable(status.deployment) + ": " +
+      painted(dashboard::word_of(status.health), tone_of_health(status.health), view.screen) +
+      ". " + prose_line(status.summary, view);
+  for (const std::string& warning : status.warnings)
+    text += painted("warning:", TextTone::Caution, view.screen) + ' ' + prose_line(warning, view);
+  // A node of an earlier release sends no diagnoses.
+  for (const dashboard::Diagnosis& fault : dashboard::diagnose(status)) {
+    text +=
+        painted("remedy for " + printable(fault.condition) + ':', TextTone::Strong, view.screen) +
+        ' ' + prose_line(fault.next_step, view);
+  }
+  for (const std::string& note : status.notes) text += "note: " + prose_line(note, view);
+  return text;
+}
+
+/// The package has the manual in its prefix, and a build has it in the source tree above it.
+std::string manual_folder() {
+  std::error_code ignored;
+  const std::filesystem::path prefix =
+      std::filesystem::read_symlink("/proc/self/exe", ignored).parent_path().parent_path();
+  for (const std::filesystem::path& folder : {prefix / "share/parley", prefix.parent_path()}) {
+    if (std::filesystem::exists(folder / "docs/runbooks", ignored)) return folder.string();
+  }
+  return {};
 }
 
 }  // namespace
 
-std::string status_text(const ClusterStatus& status) {
-  std::string text = printable(fmt::format("{}: {}. {}", status.deployment,
-                                           dashboard::word_of(status.health), status.summary)) +
-                     '\n';
-  for (const std::string& warning : status.warnings)
-    text += "warning: " + printable(warning) + '\n';
-  // A node of an earlier release sends no diagnoses.
-  for (const dashboard::Diagnosis& fault : dashboard::diagnose(status))
-    text += printable("remedy for " + fault.condition + ": " + fault.next_step) + '\n';
-  for (const std::string& note : status.notes) text += "note: " + printable(note) + '\n';
-  return text + nodes_text(status) + instances_text(status) +
+StatusView output_status_view(bool is_verbose) {
+  const Screen screen = output_screen();
+  return {screen, is_verbose, screen.is_terminal() ? manual_folder() : ""};
+}
+
+std::string status_text(const ClusterStatus& status, const StatusView& view) {
+  const std::string text =
+      verdict_text(status, view) + nodes_text(status, view) + instances_text(status, view);
+  if (is_brief(view))
+    return text +
+           "\n--verbose adds all columns, the addresses, the routes and the latest log lines.\n";
+  return text + instance_details_text(status, view) +
          counts_text(status, "Commands", &dashboard::NodeReport::commands) +
-         counts_text(status, "Errors", &dashboard::NodeReport::errors) + connections_text(status) +
-         routes_text(status) + plugins_text(status) + events_text(status);
+         counts_text(status, "Errors", &dashboard::NodeReport::errors) +
+         connections_text(status, view) + routes_text(status, view) + plugins_text(status) +
+         events_text(status, view);
 }
 
 }  // namespace parley

@@ -43,7 +43,7 @@ async function diagnoses(page, verdict, cause, step) {
   assert.match(await page.locator('#health dd').nth(1).innerText(), step);
 }
 
-test('a store is shown with its load, and a killed leader looks stale', async (context) => {
+test('a store is shown with its load, and a killed leader gives no answer', async (context) => {
   const cluster = await Cluster.create(context, 'kv.toml');
   for (const node of replicas) cluster.start(node);
   const page = await open(context, `${cluster.url('r1')}/`);
@@ -71,7 +71,7 @@ test('a store is shown with its load, and a killed leader looks stale', async (c
   await shows(page, '#health', 'Healthy');
   cluster.signal(leader, 'SIGKILL');
   const row = `tr[data-node="${leader}"]`;
-  await shows(page, `${row}.silent`, /stale\s*Last answered \d+ s ago/);
+  await shows(page, `${row}.silent`, /no answer\s*Last answered \d+ s ago/);
   assert.equal(await page.locator(`${row} .badge`).count(), 1);
   assert.notEqual(await leaderOn(page), leader);
   await diagnoses(page, 'Degraded 2 of 3 nodes are ready', `No answer from ${leader}.`,
@@ -93,7 +93,7 @@ test('a store is shown with its load, and a killed leader looks stale', async (c
     cluster.signal(observer, signal);
     await shows(page, 'body.stale #health', `Stale ${observer}, which serves this page`);
     assert.deepEqual(await page.locator('#nodes .badge, #instances .badge').allTextContents(),
-      ['stale', 'stale', 'stale', 'unknown']);
+      ['unknown', 'unknown', 'unknown', 'unknown']);
     assert.deepEqual(await page.locator('.figure').allTextContents(), ['–', '–', '–']);
     cluster.signal(observer, 'SIGCONT');
   }
@@ -140,7 +140,7 @@ test('hostile text stays text', async (context) => {
   const page = await open(context, cluster.url('r1'));
   await shows(page, '#events', hostile);
   await shows(page, '#health', 'Unavailable');
-  await shows(page, 'tr[data-node="r2"]', 'unreachable');
+  await shows(page, 'tr[data-node="r2"]', 'no answer');
 
   // A peer's report may contain anything, so here every free text of the status is replaced.
   const words = ['health', 'state', 'kind'];

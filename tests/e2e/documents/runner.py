@@ -82,7 +82,8 @@ class PageRun:
                  f"{options.build}/current_servers/etcd/bin",
             TMPDIR=str(scratch / "tmp"),
             SOURCE_DIR=str(options.source), BUILD_DIR=str(options.build), TERM="dumb",
-            NO_COLOR="1", PAGER="cat", LC_ALL="C.UTF-8", RUNNER_PATIENCE=str(options.patience))
+            COLUMNS=str(Terminal.COLUMNS), NO_COLOR="1", PAGER="cat", LC_ALL="C.UTF-8",
+            RUNNER_PATIENCE=str(options.patience))
         self.shell = Shell(self.folder, scratch, environment)
 
     def shown(self, output: str) -> str:

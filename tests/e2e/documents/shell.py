@@ -23,12 +23,13 @@ JOB_NOTICE = re.compile(r"^\S+: line \d+: +\d+ (Killed|Terminated) .*\n", re.MUL
 class Terminal:
     """Collects what a command and its children print, for as long as any of them lives."""
 
+    COLUMNS = 120
     END = b"\0end of the command\0"
 
     def __init__(self) -> None:
         self._master, self._slave = os.openpty()
         tty.setraw(self._slave)
-        termios.tcsetwinsize(self._slave, (50, 120))
+        termios.tcsetwinsize(self._slave, (50, self.COLUMNS))
         self.path = os.ttyname(self._slave)
         self._data = b""
         self._drained = threading.Event()

@@ -3,6 +3,8 @@
 // `parley status` and the routes of the dashboard, against real processes.
 #include <gmock/gmock.h>
 
+#include <sstream>
+
 #include "tests/e2e/health/watched_cluster.h"
 
 namespace parley::e2e::status_test {
@@ -148,6 +150,60 @@ TEST(StatusTest, ALargeDeploymentIsShownInPart) {
   EXPECT_EQ(status["nodes_total"], 43);
   ASSERT_EQ(status["nodes"].size(), 32u);
   EXPECT_EQ(status["nodes"].back()["name"], "r3");
+}
+
+/// What `parley ARGUMENTS` shows on a terminal of 80 columns.
+std::string on_terminal(const std::string& arguments, const std::string& no_color = "1") {
+  const std::string program = parley_for(arguments.substr(0, arguments.find(' ')));
+  return run_shell("TERM=xterm NO_COLOR=" + no_color + " script -qec \"stty cols 80 -onlcr; " +
+                   program + ' ' + arguments + "\" /dev/null </dev/null")
+      .output;
+}
+
+/// Fails for a line that is too wide, unless it is a sentence, which the terminal wraps.
+void expect_tables_fit(const std::string& text) {
+  std::istringstream lines{text};
+  for (std::string line; std::getline(lines, line);)
+    EXPECT_TRUE(line.size() <= 80 || line.find("  ") == std::string::npos) << line;
+}
+
+TEST(StatusTest, ATerminalGetsOneScreenAndAPipeGetsEverything) {
+  if (!has_program("script")) GTEST_SKIP() << "script(1) is not installed";
+  const std::vector<std::string> idle{"idle0", "idle1", "idle2", "idle3", "idle4",
+                                      "idle5", "idle6", "idle7", "idle8"};
+  const Edits learners{{"between = .*", "between = '* <-> *'"},
+                       {"members = .*", "members = 'replicas'\nlearners = " + json(idle).dump()}};
+  WatchedCluster cluster{"kv.toml", learners, idle};
+  cluster.start_all();
+  cluster.kill_hard("idle8");
+  const std::string status = "status " + cluster.file();
+  std::string brief;
+  ASSERT_TRUE(eventually([&] {
+    brief = on_terminal(status);
+    return brief.find("11 of 12 nodes are ready") != std::string::npos;
+  })) << brief;
+  EXPECT_THAT(brief, testing::ContainsRegex("\nidle8 +no answer\n"));
+  EXPECT_THAT(brief, HasSubstr(" leader "));
+  EXPECT_THAT(brief, HasSubstr("\n3 more nodes are ready.\n"));
+  EXPECT_THAT(brief, HasSubstr("multi_paxos"));
+  EXPECT_THAT(brief, HasSubstr("/docs/runbooks/replace-node.md"));
+  EXPECT_THAT(brief, testing::Not(testing::AnyOf(HasSubstr("ROUTE"), HasSubstr("\x1b"))));
+  EXPECT_LE(occurrences(brief, "\n"), 24U);
+  EXPECT_THAT(on_terminal(status, ""), HasSubstr("kv: \x1b[33mdegraded\x1b[0m. "));
+
+  const std::string verbose = on_terminal(status + " --verbose");
+  const std::string piped = run_parley(status).output;
+  for (const char* part : {"SYNC P99", "BACKUP", "ROUND TRIPS", "ROUTE", "EVENT", "\nidle7 "}) {
+    EXPECT_THAT(verbose, HasSubstr(part));
+    EXPECT_THAT(piped, HasSubstr(part));
+  }
+  EXPECT_THAT(piped, testing::ContainsRegex("\nidle8 +(stale|unreachable)\n"));
+  EXPECT_THAT(piped, HasSubstr(" follow docs/runbooks/replace-node.md"));
+  for (const std::string& text :
+       {brief, verbose, on_terminal("plugins list"), on_terminal("keys show " + cluster.file())}) {
+    EXPECT_GT(occurrences(text, "\n"), 10U) << text;
+    expect_tables_fit(text);
+  }
 }
 
 TEST(StatusTest, ThePageHasAPolicyAndServesOnlyItsOwnFiles) {

@@ -18,6 +18,16 @@ export function freshReport(node) {
   return node.state === 'ready' || node.state === 'unready' ? node.report : null;
 }
 
+/**
+ * Whether an old report is at hand, `stale` or `unreachable`, matters only to programs.
+ * @param {ClusterStatus} status
+ * @param {NodeStatus} node
+ */
+function stateInWords(status, node) {
+  if (freshReport(node) !== null) return node.state;
+  return status.health === 'stale' ? 'unknown' : 'no answer';
+}
+
 /** @param {ClusterStatus} status */
 export function servesClients(status) {
   return status.nodes.some((node) => node.report?.serves_clients);
@@ -130,7 +140,7 @@ export function nodesTable(status) {
     const report = freshReport(node);
     const row = tableRow(columns, [
       element('span', 'node-name', swatch, node.name),
-      badge(stateTones[node.state], node.state),
+      badge(stateTones[node.state], stateInWords(status, node)),
       ...(report === null ? [] : figures.map(({ cell }) => cell(report, node))),
     ]);
     row.dataset['node'] = node.name;
