@@ -66,10 +66,12 @@ void BackupMonitor::follow_deployment() {
 void BackupMonitor::warn_of_kept_files() {
   const bool keeps = environment_.backup_queue().keeps_deleted_files();
   if (std::exchange(keeps_deleted_files_, keeps) || !keeps) return;
-  environment_.log(LogLevel::Warning,
-                   "the bucket of " + settings_.directory +
-                       " is versioned, so the backup's deletions free nothing unless a lifecycle "
-                       "rule expires noncurrent versions; see docs/guide/backup-s3.md");
+  environment_.log(
+      LogLevel::Warning,
+      "the bucket of " + settings_.directory +
+          " is versioned, and this node cannot see its lifecycle rules. If one expires "
+          "noncurrent versions, all is well. Otherwise add one, or the backup's "
+          "deletions free nothing; see docs/guide/backup-s3.md");
 }
 
 void BackupMonitor::add_to(dashboard::NodeReport& report) const {

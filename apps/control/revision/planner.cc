@@ -222,7 +222,8 @@ class Planner {
     if (!found.versions.empty()) plan_new_builds(was, now, obstacle.empty(), found);
     if (before->store.name == object.store.name && before->store.config != object.store.config) {
       warnings_.push_back(object.name +
-                          ": the store's settings take effect at each node's restart");
+                          ": the store's settings take effect at each node's restart, so restart "
+                          "the nodes one at a time after the apply");
     }
     add_other_reasons(was, object, found.definition);
     if (!found.definition.empty() || !found.versions.empty())
@@ -249,7 +250,9 @@ class Planner {
       return std::ranges::count(node.second.suspended, was.entry.instance) > 0;
     });
     if (!is_movable && !pins_builds_)
-      return warnings_.push_back(name + ": " + builds + " takes effect at each node's restart");
+      return warnings_.push_back(name + ": " + builds +
+                                 " takes effect at each node's restart, so restart the nodes one "
+                                 "at a time after the apply");
     if (!found.definition.empty() || is_listed(request_.renews, name) ||
         (is_movable && !(is_suspended && pins_builds_)))
       return found.definition.push_back(builds);

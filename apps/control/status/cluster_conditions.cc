@@ -181,9 +181,9 @@ void add_redundancy_faults(const ClusterStatus& status, Conditions& out) {
   add_listed(out, ConditionKind::LinkCut, "No working link between ", {cut.begin(), cut.end()});
   for (const InstanceStatus& instance : status.instances) {
     if (instance.vacancies == 0 || instance.is_spare()) continue;
-    out.push_back(
-        {ConditionKind::MemberMissing, instance.name,
-         "Object " + instance.name + " lacks " + quantity(instance.vacancies, "member") + "."});
+    out.push_back({ConditionKind::MemberMissing, instance.name,
+                   fmt::format("Object {} continues without {} of its members.", instance.name,
+                               instance.vacancies)});
   }
 }
 

@@ -3,6 +3,7 @@
 
 #include <algorithm>
 #include <array>
+#include <tuple>
 #include <utility>
 
 #include "apps/control/status/cluster_conditions.h"
@@ -166,9 +167,11 @@ void summarize_instance(InstanceStatus& instance, const std::vector<NodeStatus>&
 }
 
 /// The sentence on the object that tolerates the fewest failures. Empty if some figure is unknown.
+/// In a tie it names a store, which has a quota, rather than an object that serves the store.
 std::string tolerance_sentence(const ClusterStatus& status) {
   const auto rank = [](const InstanceStatus& each) {
-    return std::pair{each.tolerance.failures, !each.tolerance.assumes_majorities};
+    return std::tuple{each.tolerance.failures, !each.tolerance.assumes_majorities,
+                      each.quota_bytes == 0};
   };
   const InstanceStatus* weakest = nullptr;
   for (const InstanceStatus& instance : status.instances) {

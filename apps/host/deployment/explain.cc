@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/host/deployment/explain.h"
 
+#include <fmt/format.h>
+
 #include <algorithm>
 #include <tuple>
 
@@ -25,9 +27,9 @@ class Explainer {
     const std::uint32_t drift = clock_drift_max_ppm(deployment_, first, second);
     for (const LinkRule& rule : deployment_.links) {
       if (!rule.scope.covers(first, second) && !rule.scope.covers(second, first)) continue;
-      return {link_text(rule, drift), rule.scope.line};
+      return link_choice(rule, drift);
     }
-    return {link_text({}, drift), {}};
+    return link_choice({}, drift);
   }
 
   ExplainedDirection direction(PrincipalId issuer, PrincipalId verifier) const {
@@ -114,13 +116,17 @@ class Explainer {
     return explained;
   }
 
-  static std::string link_text(const LinkRule& rule, std::uint32_t drift_ppm) {
-    std::string text = rule.kind == LinkKind::Udp         ? "udp"
-                       : rule.kind == LinkKind::Multicast ? "multicast"
-                       : rule.kind == LinkKind::Tls       ? "tls"
-                                                          : "tcp";
-    text += rule.is_private ? ", private" : ", not private";
-    return text + ", clock drift at most " + std::to_string(drift_ppm) + "ppm";
+  static ExplainedChoice link_choice(const LinkRule& rule, std::uint32_t drift_ppm) {
+    const char* const kind = rule.kind == LinkKind::Udp         ? "udp"
+                             : rule.kind == LinkKind::Multicast ? "multicast"
+                             : rule.kind == LinkKind::Tls       ? "tls"
+                                                                : "tcp";
+    return {fmt::format("{}, {}, clock drift at most {}ppm", kind,
+                        rule.is_private ? "private" : "not private", drift_ppm),
+            rule.scope.line,
+            fmt::format("{}, {}{}; assumes that clock rates differ by at most {:g}%", kind,
+                        rule.kind == LinkKind::Tls ? "encrypted" : "unencrypted",
+                        rule.is_private ? ", on a private network" : "", drift_ppm / 1e4)};
   }
 
   std::string mechanisms_text(const AuthenticationRule& rule) const {
@@ -210,7 +216,8 @@ std::string place_text(const FileLine& line) {
 void append_choice(std::string& out, const std::string& indent, const std::string& what,
                    const ExplainedChoice& choice) {
   constexpr std::size_t what_width = 17;
-  out += indent + what + std::string(what_width - what.size(), ' ') + choice.value + "  (" +
+  out += indent + what + std::string(what_width - what.size(), ' ') +
+         (choice.plain_words.empty() ? choice.value : choice.plain_words) + "  (" +
          place_text(choice.line) + ")\n";
 }
 

@@ -15,6 +15,7 @@ namespace parley {
 struct ExplainedChoice {
   std::string value;
   FileLine line;
+  std::string plain_words{};  ///< For people, if programs already read `value`. Empty: `value`.
 };
 
 /// Statements of one instance in one direction.

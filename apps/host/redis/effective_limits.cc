@@ -45,7 +45,7 @@ std::string describe_limits(const std::vector<EffectiveLimit>& limits) {
     parts.push_back(name + ' ' + std::to_string(bytes >> (is_small ? 10 : 20)) +
                     (is_small ? " KiB" : " MiB"));
   }
-  return "limits of a full store: " + comma_separated(parts);
+  return "guaranteed size limits: " + comma_separated(parts);
 }
 
 }  // namespace parley::resp

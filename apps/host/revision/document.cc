@@ -31,6 +31,17 @@ void flatten_keys(const TomlValue& value, const std::string& path,
   for (const TomlEntry& entry : value.entries) flatten_keys(entry.value, prefix + entry.key, keys);
 }
 
+/// `store = "x"` is short for `store = { use = "x" }`. Expands the short form where the other file
+/// has the long one, so that adding an option does not look like replacing the plugin.
+void expand_short_forms(SettingValues& keys, const SettingValues& other) {
+  for (const auto& [key, value] : other) {
+    constexpr std::string_view suffix = ".use";
+    if (!key.ends_with(suffix)) continue;
+    if (auto entry = keys.extract(key.substr(0, key.size() - suffix.size())); !entry.empty())
+      keys[key] = std::move(entry.mapped());
+  }
+}
+
 std::vector<std::string> lines_of_source(const std::string& text) {
   std::vector<std::string> lines;
   std::istringstream in{text};
@@ -73,6 +84,8 @@ std::vector<std::string> differences_between(const TomlValue& before, const Toml
   SettingValues now;
   flatten_keys(before, "", was);
   flatten_keys(after, "", now);
+  expand_short_forms(was, now);
+  expand_short_forms(now, was);
   std::vector<std::string> lines;
   for (const std::string& key : differing_settings(was, now)) {
     lines.push_back(key + ": " + was.emplace(key, unset_setting).first->second + " -> " +

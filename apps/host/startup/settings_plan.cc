@@ -162,7 +162,9 @@ void SettingsPlan::warn_of_scopes(std::vector<std::string>& warnings) const {
     if (!is_taken_by_all(key, base_, wanted_)) {
       warnings.push_back("each node takes " + key + " only from its own file");
     } else if (revision::scope_of_setting(key) == SettingScope::Restart) {
-      warnings.push_back(key + " takes effect at each node's restart");
+      warnings.push_back(key +
+                         " takes effect at each node's restart, so restart the nodes one at a time "
+                         "after the apply");
     } else if (key == "deployment.allow_founding") {
       warnings.push_back(lost_disk_warning(key));
     }

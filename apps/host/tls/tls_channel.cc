@@ -104,14 +104,22 @@ Owned<SSL_CTX> make_tls_context(int version_min) {
   return tls;
 }
 
-Error unfit_for_port(const char* key, const std::string& file, const char* expected) {
+/// `unreadable` says what the file may hold if OpenSSL can make nothing of it.
+Error unfit_for_port(const char* key, const std::string& file, const char* expected,
+                     const char* unreadable) {
   if (const unsigned long first = ERR_peek_error(); ERR_SYSTEM_ERROR(first)) {
     ERR_clear_error();
     return {ErrorCode::Configuration, std::string{key} + ": cannot read " + file + ": " +
                                           std::strerror(ERR_GET_REASON(first))};
   }
-  return {ErrorCode::Configuration, std::string{key} + ": expected " + expected + " in " + file +
-                                        ", found: " + openssl::take_error()};
+  const unsigned long last = ERR_peek_last_error();
+  std::string found = "one that OpenSSL refuses (" + openssl::take_error() + ')';
+  // A common reason, such as "PEM lib", names only the part of OpenSSL that has failed.
+  if (ERR_COMMON_ERROR(last) != 0) found = unreadable;
+  if (ERR_GET_LIB(last) == ERR_LIB_X509 && ERR_GET_REASON(last) == X509_R_KEY_VALUES_MISMATCH)
+    found = "another key";
+  return {ErrorCode::Configuration,
+          std::string{key} + ": expected " + expected + " in " + file + ", found " + found};
 }
 
 Status trust_authorities(SSL_CTX* tls, const PemFile& file) {
@@ -233,13 +241,15 @@ Result<TlsIdentity> TlsIdentity::read(const std::string& certificate_file,
   // An idle connection holds no buffers.
   SSL_CTX_set_mode(tls, SSL_MODE_RELEASE_BUFFERS);
   if (SSL_CTX_use_certificate_chain_file(tls, certificate_file.c_str()) != 1) {
-    return unfit_for_port("tls_certificate_file", certificate_file, "a certificate chain (PEM)");
+    return unfit_for_port("tls_certificate_file", certificate_file, "a certificate chain (PEM)",
+                          "no certificate, or a damaged one");
   }
   // A key with a passphrase would have the library ask for it on the terminal.
   SSL_CTX_set_default_passwd_cb(tls, [](char*, int, int, void*) { return 0; });
   if (SSL_CTX_use_PrivateKey_file(tls, key_file.c_str(), SSL_FILETYPE_PEM) != 1) {
     return unfit_for_port("tls_key_file", key_file,
-                          "the certificate's private key (PEM, no passphrase)");
+                          "the certificate's private key (PEM, no passphrase)",
+                          "no key, a damaged one, or one with a passphrase");
   }
   // OpenSSL keeps one certificate for each type of key, so it has not compared different types.
   if (SSL_CTX_check_private_key(tls) != 1) {

@@ -87,8 +87,10 @@ void print_backup(const BackupReport& report) {
   if (!report.cluster.id.empty()) fmt::print("  {}\n", report.cluster.label());
   for (const BackupSeries& series : all) {
     if (series.bytes == 0) continue;
-    fmt::print("  {}: {}, {}, {}{}\n", series.name(), quantity(series.bases.size(), "base"),
-               quantity(series.tails.size(), "tail"), quantity(series.bytes, "byte"),
+    fmt::print("  {}: {}, {}, {}{}\n", series.name(),
+               quantity(series.bases.size(), "full copy", "full copies"),
+               quantity(series.tails.size(), "file") + " of later writes",
+               quantity(series.bytes, "byte"),
                series.origin.is_legacy() ? "; from release 0.3.0" : "");
   }
   if (!report.archive.empty()) fmt::print("  deployment files: {}\n", report.archive);

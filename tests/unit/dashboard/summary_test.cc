@@ -319,6 +319,22 @@ InstanceView tolerating(std::int64_t failures, bool available = true) {
   return {.available = available, .tolerance = {failures}, .relies_on = {"r1", "r2"}};
 }
 
+TEST(SummaryTest, TheVerdictNamesTheStoreUnlessAnotherObjectIsWeaker) {
+  const auto verdict = [](std::int64_t of_oracle) {
+    NodeStatus only = answered_with(
+        {.instances = {{.name = "oracle", .available = true, .tolerance = {of_oracle}},
+                       {.name = "kv", .available = true, .tolerance = {1}}}});
+    only.report->instances[1].quota_bytes = 1 << 20;
+    ClusterStatus status{
+        .nodes = {only},
+        .instances = {{.name = "oracle", .kind = "object"}, {.name = "kv", .kind = "object"}}};
+    summarize(status);
+    return status.summary;
+  };
+  EXPECT_TRUE(verdict(1).ends_with("Object kv tolerates 1 failure.")) << verdict(1);
+  EXPECT_TRUE(verdict(0).ends_with("Object oracle tolerates no failure.")) << verdict(0);
+}
+
 TEST(SummaryTest, TheLeastToleranceOfTheServingNodesCounts) {
   const auto with = [](NodeState state, const InstanceView& second) {
     return summarized({node("r1", NodeState::Ready, tolerating(2)), node("r2", state, second)})
@@ -384,7 +400,7 @@ TEST(SummaryTest, ReadyNodesAreNotHealthyWithAVacancyOrACutLink) {
   const ClusterStatus vacant = summarized(
       {node("r1", NodeState::Ready, {.available = true, .leads = true, .vacancies = 1})});
   EXPECT_EQ(vacant.health, ClusterHealth::Degraded);
-  EXPECT_EQ(vacant.summary, "1 of 1 node is ready. Object kv lacks 1 member.");
+  EXPECT_EQ(vacant.summary, "1 of 1 node is ready. Object kv continues without 1 of its members.");
 
   NodeStatus first = answered_with({.uptime_seconds = 60,
                                     .instances = {{.name = "kv", .available = true}},

@@ -4,6 +4,7 @@
 #include <gtest/gtest.h>
 #include <openssl/ssl.h>
 
+#include <array>
 #include <fstream>
 #include <memory>
 
@@ -137,6 +138,26 @@ TEST_F(TlsChannelTest, AnUnfitFileIsNamed) {
   ASSERT_FALSE(no_key);
   EXPECT_NE(no_key.error().message.find("tls_key_file"), std::string::npos);
   EXPECT_EQ(no_key.error().code, ErrorCode::Configuration);
+}
+
+TEST_F(TlsChannelTest, AnUnfitFileIsDescribedWithoutTheJargonOfOpenSsl) {
+  const TemporaryDirectory elsewhere;
+  const testing::TlsFiles other = testing::make_tls_files(elsewhere.path().string());
+  const std::string absent = directory.path() / "absent";
+  const std::string empty = directory.path() / "empty";
+  std::ofstream{empty} << "";
+  const std::vector<std::array<std::string, 3>> cases = {
+      {absent, files.key, "No such file or directory"},
+      {files.certificate, absent, "No such file or directory"},
+      {empty, files.key, "found no certificate, or a damaged one"},
+      {files.key, files.key, "found no certificate, or a damaged one"},
+      {files.certificate, empty, "found no key, a damaged one, or one with a passphrase"},
+      {files.certificate, other.key, "found another key"}};
+  for (const auto& [certificate, key, ending] : cases) {
+    const Result<TlsIdentity> read = TlsIdentity::read(certificate, key);
+    ASSERT_FALSE(read);
+    EXPECT_TRUE(read.error().message.ends_with(ending)) << read.error().message;
+  }
 }
 
 TEST(CertificateChainTest, SpareCertificatesDoNotShortenItsLife) {

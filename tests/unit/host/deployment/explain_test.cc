@@ -24,8 +24,8 @@ TEST(ExplainTest, NamesTheLineOfTheRuleThatWins) {
   const ExplainedPair pair = explain_pair(deployment, PrincipalId{0}, PrincipalId{3});
   EXPECT_EQ(explanation_text(deployment, pair),
             "r1 <-> watcher\n"
-            "  link             tcp, not private, clock drift at most 200ppm  "
-            "(configs/test.toml:17)\n"
+            "  link             tcp, unencrypted; assumes that clock rates differ by at most "
+            "0.02%  (configs/test.toml:17)\n"
             "r1 -> watcher\n"
             "  object decision\n"
             "    authentication   every_type { count = 3, flag = true, password_file = \"\", "
@@ -60,12 +60,25 @@ TEST(ExplainTest, ALinkRuleSetsTheDriftBoundOnlyOfThePairsForWhichItWins) {
   EXPECT_EQ(clock_drift_max_ppm(deployment), 200u);
 }
 
+TEST(ExplainTest, ALinkSaysWhatProtectsIt) {
+  Deployment deployment = *read_text(valid_deployment).deployment;
+  const auto text = [&] {
+    return explanation_text(deployment, explain_pair(deployment, PrincipalId{0}, PrincipalId{1}));
+  };
+  deployment.links.front().is_private = true;
+  EXPECT_THAT(text(), HasSubstr("tcp, unencrypted, on a private network; assumes"));
+  deployment.links.front().is_private = false;
+  deployment.links.front().kind = LinkKind::Tls;
+  EXPECT_THAT(text(), HasSubstr("tls, encrypted; assumes"));
+}
+
 TEST(ExplainTest, JsonSaysTheSame) {
   const DeploymentReading reading = read_text(valid_deployment);
   ASSERT_TRUE(reading.ok());
   const ExplainedPair pair = explain_pair(*reading.deployment, PrincipalId{0}, PrincipalId{1});
   const json found = json::parse(explanation_json(*reading.deployment, pair));
   EXPECT_EQ(found["link"]["line"], 17);
+  EXPECT_EQ(found["link"]["value"], "tcp, not private, clock drift at most 200ppm");
   EXPECT_EQ(found["directions"][0]["issuer"], "r1");
   const json& statements = found["directions"][1]["statements"][0];
   EXPECT_EQ(statements["object"], "decision");

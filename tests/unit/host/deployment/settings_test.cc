@@ -85,6 +85,17 @@ TEST(SettingsTest, TheQuotaOfAnObjectIsASettingAndNoDefinition) {
             exact_text_of(tree_of_file(after)));
 }
 
+TEST(SettingsTest, TheShortAndTheLongFormOfAPluginDifferOnlyInTheOptions) {
+  using Lines = std::vector<std::string>;
+  const auto between = [](const std::string& before, const std::string& after) {
+    return differences_between(tree_of_file("store = " + before), tree_of_file("store = " + after));
+  };
+  EXPECT_EQ(between("'a'", "{ use = 'a', size = 1 }"), Lines{"store.size: (not set) -> 1"});
+  EXPECT_EQ(between("{ use = 'a', size = 1 }", "'a'"), Lines{"store.size: 1 -> (not set)"});
+  EXPECT_EQ(between("'a'", "{ use = 'b' }"), Lines{"store.use: \"a\" -> \"b\""});
+  EXPECT_EQ(between("'a'", "'b'"), Lines{"store: \"a\" -> \"b\""});
+}
+
 TEST(SettingsTest, AChangedSourceShowsItsLines) {
   EXPECT_EQ(differences_between(DocumentFiles{"", {{"a.ado", "x\ny\nz\n"}}},
                                 DocumentFiles{"", {{"a.ado", "x\nv\nw\nz\n"}}}),
