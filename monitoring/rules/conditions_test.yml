@@ -120,3 +120,22 @@ tests:
         eval_time: 8m
         exp_samples: [{ labels: "{}", value: 2 }]
       - { expr: ALERTS, eval_time: 11m, exp_samples: [] }
+
+  - name: a node that is cut off from a working leader raises no ParleyNoLeader
+    interval: 1m
+    input_series:
+      - { series: 'parley_condition{job="parley", deployment="a", instance="r3", condition="no_quorum", effect="unready", exported_instance="kv"}', values: 1x10 }
+      - { series: 'parley_has_leader{job="parley", deployment="a", instance="r3", exported_instance="kv"}', values: 0x10 }
+      - { series: 'parley_has_quorum{job="parley", deployment="a", instance="r3", exported_instance="kv"}', values: 0x10 }
+      - { series: 'parley_has_leader{job="parley", deployment="a", instance="r3", exported_instance="other"}', values: 1x10 }
+      - { series: 'parley_has_leader{job="parley", deployment="b", instance="r1", exported_instance="kv"}', values: 1x10 }
+      # The leader's last sample outlives the leader.
+      - { series: 'parley_has_leader{job="parley", deployment="a", instance="r1", exported_instance="kv"}', values: 1x5 }
+      - { series: 'up{job="parley", deployment="a", instance="r1"}', values: 1x5 0x4 }
+    promql_expr_test:
+      - expr: count by (alertname, instance) (ALERTS{alertname=~"Parley(NoLeader|NoQuorum|NodeNotReady)"})
+        eval_time: 5m
+        exp_samples: [{ labels: '{alertname="ParleyNodeNotReady", instance="r3"}', value: 1 }]
+      - expr: count by (instance) (ALERTS{alertname="ParleyNoLeader", alertstate="firing"})
+        eval_time: 8m
+        exp_samples: [{ labels: '{instance="r3"}', value: 1 }]

@@ -219,11 +219,14 @@ groups:
             {{ .Labels.condition }}: {{ .Labels.remedy }}{{ end }}
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleynodenotready"
 
-      # A backend written in .mommie has a quorum and no leader until the first call.
+      # A backend written in .mommie has a quorum and no leader until the first call. A node that
+      # is only cut off from a leader that others know raises ParleyNodeNotReady alone.
       - alert: ParleyNoLeader
         expr: >-
-          max without (condition, effect) (instance:parley_condition:current{condition=~"no_quorum|no_progress"}) and parley_has_leader == 0
-          or parley_has_leader == 0 and parley_has_quorum == 0
+          (max without (condition, effect) (instance:parley_condition:current{condition=~"no_quorum|no_progress"}) and parley_has_leader == 0
+          or parley_has_leader == 0 and parley_has_quorum == 0)
+          unless on (job, deployment, namespace, service, exported_instance)
+          (parley_has_leader == 1 unless on (job, deployment, namespace, service, instance) up == 0)
         for: 1m
         labels: { severity: critical }
         annotations:
