@@ -52,10 +52,7 @@ NodeControl::NodeControl(NodeEnvironment& environment)
              return revisions_ == nullptr ? PrincipalSet{} : revisions_->other_cluster_peers();
            },
            [this] { return revisions_ != nullptr && revisions_->reconciler().runs_latest(); }}),
-      health_(environment, *this, *losses_,
-              [this](InstanceId instance) {
-                return revisions_ != nullptr && revisions_->reconciler().is_starting(instance);
-              }),
+      health_(environment, *this, *losses_),
       divergence_(std::make_unique<DivergenceGuard>(environment, health_)),
       store_checks_(std::make_unique<StoreChecks>(environment)),
       backups_(std::make_unique<BackupMonitor>(environment, health_)),
@@ -105,8 +102,9 @@ Status NodeControl::start() {
   if (!stored) return stored.error();
   // The next write of the revision repeats this one if it fails.
   static_cast<void>(revision::note_revision(environment_.directory(), *stored).ok());
-  revisions_ = std::make_unique<revision::RevisionControl>(environment_, *losses_,
-                                                           health_.progress(), std::move(*stored));
+  revisions_ = std::make_unique<revision::RevisionControl>(
+      environment_, *losses_, health_.progress(), std::bind_front(&NodeControl::has_started, this),
+      std::move(*stored));
   cluster_recovery_ =
       std::make_unique<recover::ClusterRecovery>(environment_, health_, *revisions_);
   rejoin_ = std::make_unique<RejoinWatch>(
@@ -241,6 +239,12 @@ Conditions NodeControl::conditions(std::optional<InstanceId> only) {
   recovery_.report(only, reported);
   if (cluster_recovery_ != nullptr) cluster_recovery_->report(only, reported);
   health_.report(only, reported);
+  // No client depends on a new instance yet, so it must not take the others out of service.
+  std::erase_if(reported, [&](const Condition& each) {
+    const InstanceRoute* const route = environment_.tables().instance(each.instance);
+    return !only && each.kind != ConditionKind::HistoryConflict && route != nullptr &&
+           is_starting(route->id);
+  });
   if (std::string conflict =
           reported.empty() || revisions_ == nullptr ? "" : revisions_->conflict();
       !conflict.empty())
@@ -255,6 +259,18 @@ Conditions NodeControl::conditions(std::optional<InstanceId> only) {
     if (condition.instance.empty()) break;
   }
   return causes;
+}
+
+bool NodeControl::is_starting(InstanceId instance) const {
+  return revisions_ != nullptr && revisions_->reconciler().is_starting(instance);
+}
+
+bool NodeControl::has_started(InstanceId instance) {
+  // An instance that awaits a rollout starts only after a later step.
+  if (environment_.tables().instance(instance) == nullptr ||
+      awaits_rollout(environment_.kernel(), instance))
+    return true;
+  return conditions(instance).empty() && health_.counts_answering_members(instance);
 }
 
 std::string NodeControl::unready_because(std::optional<InstanceId> only) {

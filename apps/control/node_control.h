@@ -69,6 +69,11 @@ class NodeControl final : public PeerFilter {
   Conditions conditions(std::optional<InstanceId> only = std::nullopt);
   /// The detail of the first condition; empty if the node is ready.
   std::string unready_because(std::optional<InstanceId> only = std::nullopt);
+  /// Whether the current step of a change starts the instance. Until that step ends, the instance
+  /// counts for neither the node's readiness nor the cluster's verdict.
+  bool is_starting(InstanceId instance) const;
+  /// As StepRunner::HasStarted.
+  bool has_started(InstanceId instance);
 
   /// For a MemberChanger that takes an operator's commands.
   MemberChanger::Permit member_permit();

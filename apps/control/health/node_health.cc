@@ -54,12 +54,10 @@ bool has_configuration_master(const Tables& tables, const InstanceRoute& route) 
 
 }  // namespace
 
-NodeHealth::NodeHealth(NodeEnvironment& environment, const PeerFilter& codes, LostLogs& losses,
-                       std::function<bool(InstanceId)> is_starting)
+NodeHealth::NodeHealth(NodeEnvironment& environment, const PeerFilter& codes, LostLogs& losses)
     : environment_(environment),
       codes_(codes),
       losses_(losses),
-      is_starting_(std::move(is_starting)),
       tick_(environment.driver().make_timer([this] { on_tick(); })) {}
 
 void NodeHealth::follow_tables() {
@@ -341,8 +339,7 @@ Condition NodeHealth::quorum_fault(const Watched& watched, const InstanceHealth:
 
 /// The node is ready without such an instance, because no client depends on it yet.
 bool NodeHealth::is_spare(InstanceId instance) const {
-  return environment_.service().serving(instance) != instance || is_starting_(instance) ||
-         awaits_rollout(kernel_, instance);
+  return environment_.service().serving(instance) != instance || awaits_rollout(kernel_, instance);
 }
 
 void NodeHealth::report(std::optional<InstanceId> only, Conditions& out) {
@@ -396,6 +393,16 @@ const InstanceHealth* NodeHealth::find(InstanceId instance) const {
     if (watched.route->id == instance) return &watched.health;
   }
   return nullptr;
+}
+
+bool NodeHealth::counts_answering_members(InstanceId instance) const {
+  const InstanceHealth* const health = find(instance);
+  if (health == nullptr) return true;
+  const PrincipalSet missing =
+      health->view().membership->members - health->verdict(now()).available;
+  return std::ranges::none_of(probes_.round_trips(now()), [&](const auto& each) {
+    return each.second.has_value() && missing.contains(each.first);
+  });
 }
 
 std::size_t NodeHealth::wanted_members(InstanceId instance) const {

@@ -36,9 +36,8 @@ class NodeHealth {
     bool is_suspended = false;
   };
 
-  /// The references outlive it. `is_starting`: whether a revision is still starting an instance.
-  NodeHealth(NodeEnvironment& environment, const PeerFilter& codes, LostLogs& losses,
-             std::function<bool(InstanceId)> is_starting);
+  /// The references outlive it.
+  NodeHealth(NodeEnvironment& environment, const PeerFilter& codes, LostLogs& losses);
 
   /// Precondition: the node has booted.
   void start();
@@ -53,6 +52,8 @@ class NodeHealth {
   void report(std::optional<InstanceId> only, Conditions& out);
   /// Null if this node does not host the instance, or if the instance has no quorum to watch.
   const InstanceHealth* find(InstanceId instance) const;
+  /// Whether every member that answers this node's pings is available for the instance.
+  bool counts_answering_members(InstanceId instance) const;
   /// Under a configuration master: how many members the object should have. Otherwise 0.
   std::size_t wanted_members(InstanceId instance) const;
   /// The object's replicas whose disks have no room for more data.
@@ -86,7 +87,6 @@ class NodeHealth {
   NodeEnvironment& environment_;
   const PeerFilter& codes_;
   LostLogs& losses_;
-  std::function<bool(InstanceId)> is_starting_;
   const Tables& tables_ = environment_.tables();
   const Node& kernel_ = environment_.kernel();
   PrincipalId self_ = environment_.self();

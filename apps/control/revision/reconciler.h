@@ -30,6 +30,8 @@ class ReconcilerHost {
   virtual LocalFacts local_facts() { return {}; }
   /// As StepRunner::UpgradeCheck.
   virtual std::string awaited_after_upgrade(Duration /*since_adoption*/) { return {}; }
+  /// As StepRunner::HasStarted.
+  virtual bool has_started(InstanceId /*instance*/) { return true; }
   /// As StepRunner::Restore.
   virtual PeerTable::Verdict restore(const Revision& /*revision*/) { return {}; }
   /// As InvariantCheck::advance.

@@ -40,9 +40,11 @@ ChangePlanner planner_for(const std::string& object, const MemberChange& change)
 }
 
 RevisionControl::RevisionControl(NodeEnvironment& environment, const LostLogs& losses,
-                                 MemberChanger::Progress progress, RegistryState stored)
+                                 MemberChanger::Progress progress,
+                                 StepRunner::HasStarted has_started, RegistryState stored)
     : environment_(environment),
       losses_(losses),
+      has_started_(std::move(has_started)),
       reconciler_(environment.service(), *this, std::move(progress), std::move(stored)),
       timer_(environment.driver().make_timer([this] { poll(); })),
       delay_(environment.driver().make_timer([this] {
@@ -224,6 +226,15 @@ PrincipalSet RevisionControl::members_to_add(InstanceId object) const {
     if (step.kind == StepKind::AddMember && step.instance == object) nodes |= step.nodes;
   }
   return nodes;
+}
+
+bool RevisionControl::is_leaving(InstanceId object) const {
+  const SharedRevision& current = reconciler_.revision();
+  return current->step() != nullptr &&
+         std::ranges::any_of(current->steps, [&](const PlanStep& step) {
+           return step.kind == StepKind::RemoveMember && step.instance == object &&
+                  step.nodes.contains(environment_.self());
+         });
 }
 
 void RevisionControl::on_stored(const Revision& revision) {

@@ -53,7 +53,8 @@ class RevisionControl final : private ReconcilerHost {
  public:
   /// Precondition: the environment has a loader, and the node has booted with `stored`.
   RevisionControl(NodeEnvironment& environment, const LostLogs& losses,
-                  MemberChanger::Progress progress, RegistryState stored);
+                  MemberChanger::Progress progress, StepRunner::HasStarted has_started,
+                  RegistryState stored);
 
   /// Returns false unless the frame is an authentic one of the registry.
   bool on_frame(PrincipalId from, ByteView frame);
@@ -74,6 +75,8 @@ class RevisionControl final : private ReconcilerHost {
   void set_followed_file(std::uint64_t digest) { followed_file_ = digest; }
   /// The nodes that the applied file makes members, and that its change has not added.
   PrincipalSet members_to_add(InstanceId object) const;
+  /// Whether the change in progress removes this node from the object's members.
+  bool is_leaving(InstanceId object) const;
   void add_to(dashboard::NodeReport& report) const;
 
  private:
@@ -83,6 +86,7 @@ class RevisionControl final : private ReconcilerHost {
   std::uint64_t memory_free_bytes() override { return loader_.memory_free_bytes(); }
   LocalFacts local_facts() override;
   std::string awaited_after_upgrade(Duration since_adoption) override;
+  bool has_started(InstanceId instance) override { return has_started_(instance); }
   PeerTable::Verdict restore(const Revision& revision) override {
     return restorer_.advance(revision);
   }
@@ -98,6 +102,7 @@ class RevisionControl final : private ReconcilerHost {
 
   NodeEnvironment& environment_;
   const LostLogs& losses_;
+  StepRunner::HasStarted has_started_;
   RevisionLoader& loader_ = *environment_.revision_loader();
   IdentityGuard identity_{environment_};
   recover::Restorer restorer_{environment_};

@@ -34,6 +34,8 @@ void StepRunner::run(const Revision& revision, bool is_confirmed) {
   }
   if (verdict_.outcome != StepOutcome::Pending) return;
   switch (step == nullptr ? StepKind::Adopt : step->kind) {
+    case StepKind::Adopt:
+      return await_new_instances(revision);
     case StepKind::Handover:
       return hand_over(revision, step->instance);
     case StepKind::Retire:
@@ -51,6 +53,19 @@ void StepRunner::run(const Revision& revision, bool is_confirmed) {
     default:
       verdict_ = {StepOutcome::Done};
   }
+}
+
+/// The wait is bounded, because an instance that cannot start must show as a fault of the node.
+void StepRunner::await_new_instances(const Revision& revision) {
+  constexpr Duration start_time_max = 5s;
+  for (const PlanStep& step : revision.joint_steps()) {
+    if (step.instance == InstanceId{} || waited() >= start_time_max ||
+        host_.has_started(step.instance))
+      continue;
+    verdict_.detail = "has yet to " + step.text;
+    return;
+  }
+  verdict_ = {StepOutcome::Done};
 }
 
 void StepRunner::hand_over(const Revision& revision, InstanceId successor) {

@@ -25,11 +25,15 @@ class StepRunner {
   /// As InvariantCheck::advance.
   using CheckInvariants = std::function<PeerTable::Verdict(const Revision&, Duration waited)>;
 
+  /// Whether a new instance works on this node, so that counting it would raise no condition.
+  using HasStarted = std::function<bool(InstanceId instance)>;
+
   /// The parts of steps that the node's host performs.
   struct Host {
     UpgradeCheck upgrade_check;
     Restore restore;
     CheckInvariants check_invariants;
+    HasStarted has_started;
   };
 
   StepRunner(ObjectService& service, MemberChanger::Progress progress, Duration retire_after,
@@ -43,6 +47,7 @@ class StepRunner {
   }
 
  private:
+  void await_new_instances(const Revision& revision);
   void hand_over(const Revision& revision, InstanceId successor);
   void observe_upgrade(const Revision& revision);
   void retire(const Revision& revision, InstanceId source);

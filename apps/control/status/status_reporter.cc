@@ -97,6 +97,10 @@ dashboard::ClusterStatus StatusReporter::cluster_status(const PrincipalSet& show
       .nodes_total = tables.deployment.principals.size() - tables.deployment.removed().size(),
       .instances = dashboard::describe_instances(tables, shown),
       .routes = dashboard::describe_routes(tables, shown)};
+  for (const InstanceRoute& route : tables.instances) {
+    if (!control_.is_starting(route.id)) continue;
+    std::erase_if(status.instances, [&](const auto& each) { return each.name == route.name; });
+  }
   shown.for_each([&](PrincipalId node) {
     status.nodes.push_back(status_of(node));
     status.nodes.back().name = name(node);
@@ -173,6 +177,7 @@ dashboard::NodeReport StatusReporter::report() const {
   }
   for (const InstanceRoute& route : environment_.tables().instances) {
     if (!route.hosts.contains(environment_.self())) continue;
+    if (control_.is_starting(route.id) && !control_.has_started(route.id)) continue;
     made.instances.push_back(view_of_instance(route));
     for (const Condition& condition : hierarchy_conditions(environment_.kernel(), route))
       made.conditions.push_back(dashboard::view_of_condition(condition, name(environment_.self())));
@@ -305,7 +310,10 @@ std::size_t StatusReporter::vacancies_of(InstanceId instance, const InstanceHeal
       leader && !view.is_byzantine ? leader->members : view.membership->members;
   // A node outside the log may have outdated lists.
   if (!members.contains(environment_.self())) return 0;
-  if (!view.membership->members.contains(environment_.self())) return 1;
+  if (!view.membership->members.contains(environment_.self())) {
+    // A node may log its own removal before it hears of that from the leader.
+    return control_.revisions() != nullptr && control_.revisions()->is_leaving(instance) ? 0 : 1;
+  }
   // Of a master's roster only the size counts, because a standby may take a member's place for
   // good.
   PrincipalSet wanted;

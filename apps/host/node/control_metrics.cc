@@ -67,7 +67,9 @@ void add_serving_metrics(MetricsText& out, NodeControl& control) {
       PrincipalSet{control.environment().self()},
       [&](PrincipalId) { return dashboard::answered_with(control.status().report()); });
   for (const InstanceRoute& route : control.environment().tables().instances) {
-    if (route.hosts.empty() || dashboard::InstanceStatus{route.name}.is_spare()) continue;
+    if (route.hosts.empty() || dashboard::InstanceStatus{route.name}.is_spare() ||
+        control.is_starting(route.id))
+      continue;
     const bool serves = std::ranges::any_of(alone.instances, [&](const auto& instance) {
       return instance.name == route.name && instance.available;
     });
