@@ -204,7 +204,11 @@ int prove_program(const ProveRequest& request) {
   if (!file) return fail(file.error(), request.json);
   if (language_of(*file) == Language::Ado) return prove_ado(*file, request);
   if (language_of(*file) != Language::Mommie) {
-    return fail(exit_code::usage, request.file + ": expected a .mommie program or an .ado source",
+    return fail(exit_code::usage,
+                request.file +
+                    ": expected a .mommie program or an .ado source, found a .pf source; try "
+                    "`parley check " +
+                    shell_word(request.file) + '`',
                 request.json);
   }
   Diagnostics diagnostics;

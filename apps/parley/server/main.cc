@@ -11,6 +11,7 @@
 #include "apps/host/startup/exit_codes.h"
 #include "apps/parley/server/allocator.h"
 #include "apps/parley/server/default_deployment.h"
+#include "apps/parley/server/file_types.h"
 #include "apps/parley/server/path_arguments.h"
 #include "apps/parley/verbs/verb.h"
 #include "apps/text/suggestion.h"
@@ -126,5 +127,6 @@ int main(int argc, char** argv) {
     return helped ? delivered(parley::exit_code::ok) : parley::exit_code::usage;
   }
   parley::verbs::warn_of_misread_arguments(app);
+  if (const std::optional<int> code = parley::verbs::refuse_wrong_file_type(app)) return *code;
   return run_action(action);
 }
