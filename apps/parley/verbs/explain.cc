@@ -7,6 +7,7 @@
 
 #include "apps/host/startup/failure.h"
 #include "apps/parley/language/explanation.h"
+#include "apps/parley/monitor/fault_pages.h"
 #include "apps/parley/verbs/verb.h"
 #include "apps/text/json_writer.h"
 #include "apps/text/suggestion.h"
@@ -39,11 +40,19 @@ void print_json(const Explanation& explanation) {
   fmt::print("{}", json.end_object().take());
 }
 
-int list(bool json) {
+/// The result points into `faults`.
+std::vector<Explanation> all_explanations(const std::vector<FaultPage>& faults) {
+  std::vector<Explanation> all;
+  for (const EmbeddedFile& file : embedded_codes)
+    all.push_back(language::read_explanation(file.text));
+  for (const FaultPage& fault : faults) all.push_back({fault.name, fault.title, fault.text});
+  return all;
+}
+
+int list(const std::vector<Explanation>& all, bool json) {
   JsonWriter out;
   out.begin_array();
-  for (const EmbeddedFile& file : embedded_codes) {
-    const Explanation one = language::read_explanation(file.text);
+  for (const Explanation& one : all) {
     if (!json) fmt::print("{}  {}\n", one.code, one.title);
     out.begin_object().key("code").text(one.code).key("title").text(one.title).end_object();
   }
@@ -52,10 +61,11 @@ int list(bool json) {
 }
 
 int explain(const std::string& code, bool json) {
-  if (code.empty()) return list(json);
+  const std::vector<FaultPage> faults = fault_pages();
+  const std::vector<Explanation> all = all_explanations(faults);
+  if (code.empty()) return list(all, json);
   std::vector<std::string> codes;
-  for (const EmbeddedFile& file : embedded_codes) {
-    const Explanation one = language::read_explanation(file.text);
+  for (const Explanation& one : all) {
     codes.emplace_back(one.code);
     if (one.code != code) continue;
     json ? print_json(one) : print(one);
@@ -63,7 +73,7 @@ int explain(const std::string& code, bool json) {
   }
   const std::string nearest = did_you_mean(code, codes);
   return fail(exit_code::usage,
-              "expected a code such as M0101, found '" + code + "'; " +
+              "expected a code such as M0101, a condition or an alert, found '" + code + "'; " +
                   (nearest.empty() ? "parley explain lists them" : nearest),
               json);
 }
@@ -71,15 +81,17 @@ int explain(const std::string& code, bool json) {
 }  // namespace
 
 void add_explain(CLI::App& app, Action& action) {
-  CLI::App* verb = app.add_subcommand("explain", "Explain an error code, with an example");
+  CLI::App* verb = app.add_subcommand("explain", "Explain an error code, a condition or an alert");
   verb->footer(
-      "Example:\n  parley explain M0101\n\n"
+      "Examples:\n  parley explain M0101\n  parley explain no_quorum\n  parley explain "
+      "ParleyNoLeader\n\n"
       "Codes begin with D for deployments, M for .mommie programs, P for .pf protocols\n"
       "and A for .ado sources, which also use M codes.\n"
-      "Without a code, all codes are listed.");
+      "Without an argument, all codes, conditions and alerts are listed.");
   auto code = std::make_shared<std::string>();
   auto json = std::make_shared<bool>(false);
-  verb->add_option("code", *code, "The code, as printed in brackets after 'error'");
+  verb->add_option("code", *code,
+                   "The code in brackets after 'error', or the name of a condition or an alert");
   verb->add_flag("--json", *json, "Print JSON");
   verb->callback(
       [&action, code, json] { action = [code, json] { return explain(*code, *json); }; });
