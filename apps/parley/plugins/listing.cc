@@ -6,6 +6,7 @@
 #include <algorithm>
 
 #include "apps/host/startup/exit_codes.h"
+#include "apps/parley/server/default_deployment.h"
 #include "apps/parley/server/output_screen.h"
 #include "apps/text/comma_separated.h"
 #include "apps/text/json_writer.h"
@@ -177,7 +178,8 @@ void print_inspection(const PluginFile& file) {
 }  // namespace
 
 int list_plugins(const std::vector<std::filesystem::path>& directories, bool json) {
-  PluginSearchPath path = plugin_directories(directories);
+  PluginSearchPath path =
+      plugin_directories(directories.empty() ? verbs::default_plugin_directories() : directories);
   if (!directories.empty()) path.built_in.clear();
   const PluginScan scan = scan_plugins(path);
   if (json) {

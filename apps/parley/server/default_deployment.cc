@@ -6,6 +6,7 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "apps/host/deployment/read_deployment.h"
 #include "apps/host/deployment/text_file.h"
 #include "apps/host/startup/failure.h"
 #include "apps/parley/server/starter_deployment.h"
@@ -101,6 +102,11 @@ bool insert_default_deployment(CLI::App& probe, std::vector<std::string>& argume
     return false;
   }
   return true;
+}
+
+std::vector<std::filesystem::path> default_plugin_directories() {
+  return configured_plugin_directories(may_exist(starter_file) ? starter_file
+                                                               : installed_deployment);
 }
 
 }  // namespace parley::verbs

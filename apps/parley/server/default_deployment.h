@@ -4,6 +4,7 @@
 // argument is named "deployment".
 #pragma once
 
+#include <filesystem>
 #include <string>
 #include <vector>
 
@@ -17,5 +18,8 @@ void describe_default_deployment(CLI::App& command);
 /// Inserts ./parley.toml or the installed file if `arguments` name none. Reports an error and
 /// returns false if a file is needed and neither exists. `probe` is used up by a trial parse.
 bool insert_default_deployment(CLI::App& probe, std::vector<std::string>& arguments);
+
+/// For a command that takes no deployment file: the plugin directories of that default file.
+std::vector<std::filesystem::path> default_plugin_directories();
 
 }  // namespace parley::verbs

@@ -19,7 +19,8 @@ void add_list(CLI::App& plugins, Action& action) {
   auto directories = std::make_shared<std::vector<std::string>>();
   auto json = std::make_shared<bool>(false);
   verb->add_option("-d,--directory", *directories,
-                   "Directory to list in place of the built-in plugins (repeatable)")
+                   "Directory to list in place of the built-in plugins and those of ./parley.toml "
+                   "(repeatable)")
       ->allow_extra_args(false);
   verb->add_flag("--json", *json, "Print JSON");
   verb->callback([&action, directories, json] {

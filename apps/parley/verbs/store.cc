@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 #include <memory>
 
+#include "apps/parley/server/default_deployment.h"
 #include "apps/parley/stores/verify_stores.h"
 #include "apps/parley/verbs/verb.h"
 
@@ -21,12 +22,13 @@ void add_store(CLI::App& app, Action& action) {
   verb->add_option("dir", request->directory, "DATA_DIR/NODE, or the directory of one store")
       ->required();
   verb->add_option("-d,--directory", *directories,
-                   "Directory of plugins (repeatable; default: the installed ones)")
+                   "Directory of plugins (repeatable; default: as ./parley.toml says)")
       ->allow_extra_args(false);
   verb->add_flag("--json", request->json, "Print JSON");
   verb->callback([&action, request, directories] {
     action = [request, directories] {
       request->plugin_directories = {directories->begin(), directories->end()};
+      if (directories->empty()) request->plugin_directories = default_plugin_directories();
       return verify_stores(*request);
     };
   });

@@ -2,6 +2,7 @@
 #include <memory>
 
 #include "apps/lab/tune/rule_space.h"
+#include "apps/parley/server/default_deployment.h"
 #include "apps/parley/tuning/tune_command.h"
 #include "apps/parley/verbs/verb.h"
 
@@ -78,7 +79,13 @@ void add_tune(CLI::App& app, Action& action) {
       ->excludes("deployment");
   add_directories(*verb, request->directories);
   verb->add_flag("--json", request->json, "Print JSON");
-  verb->callback([&action, request] { action = [request] { return tune::tune(*request); }; });
+  verb->callback([&action, request] {
+    if (request->mechanisms && request->directories.empty()) {
+      for (const std::filesystem::path& each : default_plugin_directories())
+        request->directories.push_back(each.string());
+    }
+    action = [request] { return tune::tune(*request); };
+  });
 }
 
 }  // namespace parley::verbs
