@@ -245,12 +245,10 @@ class ClientPorts final : public ClientPort {
 
 }  // namespace
 
-Status check_client_ports(const Tables& tables) {
+Status check_client_ports(const Tables& tables, std::span<const PrincipalId> nodes) {
   const Deployment& deployment = tables.deployment;
   std::set<std::string> checked;
-  bool has_redis = false;
-  for (PrincipalId node{0}; node.value < deployment.principals.size(); ++node.value) {
-    has_redis = has_redis || has_redis_port(deployment, node);
+  for (const PrincipalId node : nodes) {
     const std::size_t before = checked.size();
     for (const NodePort& port : ports_of_node(deployment, node)) checked.insert(port.name);
     if (checked.size() == before) continue;
@@ -258,7 +256,10 @@ Status check_client_ports(const Tables& tables) {
     if (!secrets) return secrets.error();
     if (Status valid = check_certificate_dates(deployment, node, *secrets); !valid) return valid;
   }
-  return has_redis ? resp::check_resp_object(tables) : Status{};
+  for (PrincipalId node{0}; node.value < deployment.principals.size(); ++node.value) {
+    if (has_redis_port(deployment, node)) return resp::check_resp_object(tables);
+  }
+  return {};
 }
 
 Result<std::unique_ptr<ClientPort>> make_client_ports(const ClientPortParts& parts) {

@@ -79,7 +79,9 @@ Result<ChangePlanner> planner_of(const HttpRequest& request, RevisionSource& sou
   if (!change || (request.path != "/revision/plan" && request.path != "/revision/apply")) {
     return Error{ErrorCode::Configuration, "expected a request of `parley plan` or `parley apply`"};
   }
-  return source.planner_for(apply_request_of(*change, request.query));
+  ApplyRequest asked = apply_request_of(*change, request.query);
+  asked.is_preview = request.path == "/revision/plan";
+  return source.planner_for(std::move(asked));
 }
 
 void log_apply(const AuditedRequest& asked, const Result<ChangePlan>& plan) {

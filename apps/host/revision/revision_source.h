@@ -17,6 +17,8 @@ struct ApplyRequest {
   std::optional<std::uint64_t> base{};    ///< It is refused if the cluster has another revision.
   /// The earlier revision whose file this is. Its plugins return too, but the password stays.
   std::optional<std::uint64_t> restores{};
+  /// Nothing follows the plan, so no node will try its addresses and certificates.
+  bool is_preview = false;
 };
 
 class RevisionSource {

@@ -5,11 +5,11 @@
 
 #include "apps/assembly/make_tables.h"
 #include "apps/assembly/plugin_uses.h"
-#include "apps/assembly/reload_rules.h"
 #include "apps/control/revision/proof_review.h"
 #include "apps/control/revision/review_steps.h"
 #include "apps/control/start/earlier_call_limit.h"
 #include "apps/control/start/first_contact.h"
+#include "apps/control/start/first_document.h"
 #include "apps/host/deployment/text_file.h"
 #include "apps/host/keys/delivered_keys.h"
 #include "apps/host/keys/key_plan.h"
@@ -17,6 +17,7 @@
 #include "apps/host/node/host_log.h"
 #include "apps/host/revision/founding_key.h"
 #include "apps/host/startup/ado_handovers.h"
+#include "apps/host/startup/change_checks.h"
 #include "apps/host/startup/cluster_join.h"
 #include "apps/host/startup/failure.h"
 #include "apps/host/startup/local_nodes.h"
@@ -35,36 +36,6 @@ std::string applied_text_of(const Revision& revision) {
   return revision::files_of(revision.documents.back().content).text;
 }
 
-/// A node reads an applied file with its own name, which would hide another one.
-Status check_deployment_name(const Revision& next, const std::string& expected) {
-  const auto name =
-      revision::value_of_setting(revision::setting_in(applied_settings(next), "deployment.name"));
-  if (!name || name->text == expected) return {};
-  return Error{ErrorCode::Configuration, "expected a file of deployment '" + expected +
-                                             "', found one of '" + name->text + "'"};
-}
-
-/// Repeating a command that has made the current revision is no conflict.
-Status check_base(const revision::ApplyRequest& request, const Revision& current,
-                  const std::vector<revision::PastRevision>& history) {
-  if (!request.base || *request.base == current.number ||
-      (*request.base + 1 == current.number &&
-       request.change.content == current.documents.back().content))
-    return {};
-  std::string message = fmt::format(
-      "nothing was changed, because the file is based on revision {}, and the cluster "
-      "runs revision {}. Get its file with `parley config get`, and repeat your edit",
-      *request.base, current.number);
-  const auto base = std::ranges::find(history, *request.base, &revision::PastRevision::number);
-  if (base != history.end()) {
-    const std::vector<std::string> lines = revision::differences_between(
-        revision::files_of(base->content), revision::files_of(current.documents.back().content));
-    if (!lines.empty()) message += ". Changed since then:";
-    for (const std::string& line : lines) message.append("\n  ").append(line);
-  }
-  return Error{ErrorCode::Configuration, message};
-}
-
 Result<RereadDeployment> as_reread(Result<OpenedDeployment> opened) {
   if (!opened) return opened.error();
   return RereadDeployment{std::move(opened->deployment), std::move(opened->catalogue),
@@ -79,29 +50,6 @@ PrincipalSet nodes_in(const Revision& revision, const std::vector<FilePath>& dir
       nodes.insert(*node);
   }
   return nodes;
-}
-
-/// Whether no other machine has to agree to new keys. A node that is down may have lost its
-/// directory, so its keys show where it belongs.
-bool has_all_nodes_here(const Revision& revision, const std::filesystem::path& data_dir,
-                        const std::filesystem::path& keys) {
-  return std::ranges::all_of(
-      revision.nodes_in(revision::NodeStage::Joined).members(), [&](PrincipalId node) {
-        std::error_code ignored;
-        const std::filesystem::path& folder = revision.excused.contains(node) ? keys : data_dir;
-        return std::filesystem::is_directory(folder / revision.nodes[node.value].name, ignored);
-      });
-}
-
-Status check_transition(const OpenedDeployment& from, const OpenedDeployment& to,
-                        const PrincipalSet& nodes) {
-  const auto before = from.tables();
-  const auto after = to.tables();
-  if (!before || !after) return before ? after.error() : before.error();
-  for (const PrincipalId node : nodes.members()) {
-    if (Status fits = check_adoption(**before, **after, node); !fits) return fits;
-  }
-  return {};
 }
 
 }  // namespace
@@ -178,6 +126,32 @@ std::variant<OpenedDeployment, int> RunningDeployment::open(const std::vector<st
   }
   if (problems != nullptr && warnings != nullptr) *warnings += std::exchange(*problems, {});
   return std::move(**stored);
+}
+
+Result<OpenedDeployment> RunningDeployment::open_last_run(const std::vector<std::string>& nodes) {
+  PARLEY_ASSERT(tables_ == nullptr && !nodes.empty());
+  const Deployment places = configured_directories(path());
+  data_dir_ = places.data_dir;
+  directories_ = node_directories(places, nodes);
+  nodes_ = nodes;
+  const Result<Revision> latest = latest_revision(directories_);
+  if (!latest) return latest.error();
+  StoredStart stored{.revision = std::make_shared<const Revision>(*latest),
+                     .applied = summary_of(latest->documents.back().content),
+                     .settings = first_node_settings(directories_),
+                     .knows_cluster = knows_cluster(directories_.front())};
+  if (const auto kept = kept_document(directories_.front()).find()) stored.kept = summary_of(*kept);
+  plugins_.prepare_start(directories_, stored.revision);
+  const OwnFile own{path()};
+  FileProposal file = own.proposal(stored.settings.value_or(NodeSettings{}), *latest);
+  file.is_followed = follows_file_;
+  const StartChoice choice = choose_start(stored, file, nodes);
+  for (const StartOption& option : choice.options) {
+    if (option.is_own_file) continue;
+    offered_ = {option.revision, option.settings, own.text()};
+    return open_version(offered_);
+  }
+  return Error{ErrorCode::Unavailable, directories_.front().string() + " holds no earlier file"};
 }
 
 /// Nodes without data open the file again if their peers run an earlier version of an example.
@@ -547,9 +521,27 @@ Result<revision::ChangePlan> RunningDeployment::plan_file(const revision::ApplyR
   }
   Result<revision::ChangePlan> made = plan_change(current, asked, survey, read);
   if (!made) return made;
-  if (made->next.number > current.number) made->next.applied = change.applied();
+  const bool is_new = made->next.number > current.number;
+  if (is_new) made->next.applied = change.applied();
   change.describe(*made);
+  const Status opens = is_new ? check_would_open(made->next, request.is_preview) : Status{};
+  if (!opens) return opens.error();
   return made;
+}
+
+/// Each node checks its own machine before an apply, so only a preview checks this one here.
+Status RunningDeployment::check_would_open(const Revision& next, bool is_preview) {
+  const Result<OpenedDeployment> opened = reader(settings_under(next), next).open(next);
+  if (!opened) return opened.error();
+  const auto tables = opened->tables();
+  if (!tables) return tables.error();
+  const Deployment& deployment = opened->deployment;
+  PrincipalSet local = nodes_in(next, directories_);
+  if (has_all_nodes_here(next, data_dir_, keys_directory(deployment)) &&
+      chosen_nodes(deployment, {}))
+    local = next.present();
+  return check_stores_and_ports(
+      **tables, is_preview ? (local - next.excused).members() : std::vector<PrincipalId>{});
 }
 
 /// Checks the last version too, because a change that cannot end must not begin.

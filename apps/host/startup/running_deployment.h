@@ -39,6 +39,10 @@ class RunningDeployment final : public revision::RevisionSource {
   std::variant<OpenedDeployment, int> open(const std::vector<std::string>& nodes,
                                            std::string* problems = nullptr,
                                            std::string* warnings = nullptr);
+  /// For a command, in place of `open`: what the named nodes start with if they do not take the
+  /// file's instances. It writes nothing and asks no peer. The error is Unavailable if they have
+  /// only the file.
+  Result<OpenedDeployment> open_last_run(const std::vector<std::string>& nodes);
   /// Whether `open` has done without the file's edits, because they have errors.
   bool has_refused_edits() const { return has_refused_edits_; }
   /// For a reload. Prints nothing. The error has the whole report.
@@ -92,6 +96,7 @@ class RunningDeployment final : public revision::RevisionSource {
   Result<revision::ChangePlan> plan_file(const revision::ApplyRequest& request,
                                          const revision::Revision& current,
                                          const revision::Survey& survey);
+  Status check_would_open(const revision::Revision& next, bool is_preview);
   Status check_plan(const revision::Revision& current, revision::ChangePlan& plan, bool will_apply);
 
   ReloadableDeployment file_;

@@ -19,6 +19,8 @@
 #include "apps/host/startup/own_file.h"
 #include "apps/host/startup/revision_reader.h"
 #include "apps/parley/server/config_revisions.h"
+#include "apps/parley/server/default_deployment.h"
+#include "apps/parley/server/edit_check.h"
 #include "apps/parley/server/haproxy_file.h"
 #include "apps/parley/server/startup_check.h"
 #include "apps/parley/verbs/verb.h"
@@ -48,8 +50,9 @@ struct ConfigOptions {
 PluginSchemas schemas_for(const ConfigOptions& options) {
   std::vector<std::filesystem::path> directories(options.directories.begin(),
                                                  options.directories.end());
-  if (directories.empty() && !options.file.empty()) {
-    directories = configured_plugin_directories(options.file);
+  if (directories.empty()) {
+    directories = options.file.empty() ? default_plugin_directories()
+                                       : configured_plugin_directories(options.file);
   }
   return schemas_of(scan_plugins(plugin_directories(directories)));
 }
@@ -85,23 +88,6 @@ int check_file(const ConfigOptions& options) {
   return exit_code::ok;
 }
 
-/// After `parley apply`, the nodes start from their stored revision instead of the file.
-Status check_start(const ConfigOptions& options, const OpenedDeployment& opened,
-                   StartupCheck startup) {
-  if (startup.local_nodes.empty()) return check_startup(opened, startup);
-  const auto stored = latest_revision(node_directories(opened.deployment, options.nodes));
-  if (!stored) return stored.error();
-  if (stored->is_first()) return check_startup(opened, startup);
-  const Result<OpenedDeployment> applied =
-      open_stored(options.file, {options.directories.begin(), options.directories.end()}, opened,
-                  *stored, options.nodes);
-  if (!applied) return applied.error();
-  const auto nodes = chosen_nodes(applied->deployment, options.nodes);
-  startup.local_nodes = {};
-  if (nodes) startup.local_nodes = *nodes;
-  return check_startup(*applied, startup);
-}
-
 /// It is no diagnostic, because scripts expect none for files that were fine in earlier releases.
 void note_founding_by_majority(const OpenedDeployment& opened) {
   const Deployment& deployment = opened.deployment;
@@ -128,26 +114,38 @@ void note_earlier_call_limit(const ConfigOptions& options, const Deployment& dep
     fmt::print(stderr, "note: {}\n", earlier_call_limit_notice());
 }
 
-/// Does what `parley run` does before it opens stores and sockets. Returns the exit code.
+/// Does what `parley run` does before it opens stores and sockets, and what `parley plan` does
+/// without asking a node. Returns the exit code.
 int check_as_run(const ConfigOptions& options) {
-  const auto opening = open_deployment(
-      options.file, {.directories = {options.directories.begin(), options.directories.end()},
-                     .exploration = options.exploration,
-                     .json = options.json,
-                     .reviews_settings = true,
-                     .enforces_assumptions = true});
+  const std::vector<std::filesystem::path> directories{options.directories.begin(),
+                                                       options.directories.end()};
+  revision::DocumentFiles files;
+  // A pipe can be read only once.
+  if (std::error_code ignored; std::filesystem::is_regular_file(options.file, ignored))
+    files.text = OwnFile{options.file}.text();
+  const auto opening = open_deployment(options.file, {.directories = directories,
+                                                      .exploration = options.exploration,
+                                                      .json = options.json,
+                                                      .reviews_settings = true,
+                                                      .read_source = files.recorder(options.file),
+                                                      .enforces_assumptions = true});
   if (const int* exit = std::get_if<int>(&opening)) return *exit;
   const auto& opened = std::get<OpenedDeployment>(opening);
   const Result<std::vector<PrincipalId>> nodes = chosen_nodes(opened.deployment, options.nodes);
   if (!nodes && !options.nodes.empty()) {
     return fail(exit_code::usage, nodes.error().message, options.json);
   }
-  StartupCheck startup{.local_nodes = {}, .generates_keys = options.nodes.empty()};
-  if (nodes && !options.exploration) startup.local_nodes = *nodes;
-  if (const Status runs = check_start(options, opened, startup); !runs) {
-    return fail(exit_code::configuration, runs.error().message, options.json);
+  Result<std::vector<std::string>> notes = std::vector<std::string>{};
+  std::span<const PrincipalId> local_nodes;
+  if (!options.exploration) {
+    notes = check_edit({options.file, directories, options.nodes, opened, files});
+    if (nodes) local_nodes = *nodes;
+  } else if (const Status runs = check_startup(opened, {}); !runs) {
+    notes = runs.error();
   }
-  for (const std::string& warning : startup_warnings(opened, startup.local_nodes)) {
+  if (!notes) return fail(exit_code::configuration, notes.error().message, options.json);
+  for (const std::string& note : *notes) fmt::print(stderr, "{}\n", note);
+  for (const std::string& warning : startup_warnings(opened, local_nodes)) {
     fmt::print(stderr, "warning: {}\n", warning);
   }
   if (!options.json) note_founding_by_majority(opened);
@@ -272,8 +270,8 @@ void add_config(CLI::App& app, Action& action) {
                        "Validate a deployment file and report every error", check, options);
   verb->footer(
       "Example:\n  parley config check configs/register.toml --json\n\n"
-      "Exit status: 0 valid, 65 a program's source has errors, 78 the file has errors\n"
-      "or `parley run` would refuse it.");
+      "Exit status: 0 valid, 65 a program's source has errors, 78 the file has errors,\n"
+      "`parley run` would refuse it, or the cluster on this machine cannot change to it.");
   add_file(verb, options);
   verb->add_option("-n,--node", options->nodes,
                    "Also check this node's addresses, keys and data directory on this machine")

@@ -9,56 +9,21 @@
 
 #include "apps/control/code/code_record.h"
 #include "apps/control/code/frozen_marker.h"
+#include "apps/control/revision/electorate.h"
 #include "apps/host/frontend/client_ports.h"
 #include "apps/host/keys/certificate_files.h"
 #include "apps/host/keys/key_epochs.h"
 #include "apps/host/keys/list_keys.h"
 #include "apps/host/keys/load_keys.h"
 #include "apps/host/keys/proof_keys.h"
-#include "apps/host/os/socket.h"
+#include "apps/host/startup/change_checks.h"
+#include "apps/host/startup/local_nodes.h"
 #include "apps/host/storage/local_record.h"
-#include "apps/host/storage/store_settings.h"
 #include "apps/host/storage/stores.h"
 #include "apps/host/storage/trace_writer.h"
 
 namespace parley {
 namespace {
-
-Status check_listener(const PrincipalEntry& principal, const std::string& key,
-                      const std::string& address) {
-  if (address.empty()) return {};
-  if (is_unix_address(address)) {
-    // The node may be running, so only the folder is checked.
-    const std::filesystem::path folder =
-        std::filesystem::path{socket_path_of(address)}.parent_path() / ".";
-    if (::access(folder.c_str(), W_OK | X_OK) == 0) return {};
-    return Error{ErrorCode::Configuration,
-                 principal.name + '.' + key + ": this user cannot create " +
-                     socket_path_of(address) + "; create its folder, and make that writable"};
-  }
-  const Result<SocketAddress> resolved = resolve_own_address(address);
-  if (resolved && is_own_address(*resolved)) return {};
-  const std::string reason =
-      resolved ? address + " is not an address of this machine" : resolved.error().message;
-  const char* const remedy =
-      key == "address" ? "; if peers reach this node through that address, set `listen`" : "";
-  return Error{ErrorCode::Configuration, principal.name + '.' + key + ": " + reason + remedy};
-}
-
-Status check_own_addresses(const Deployment& deployment, PrincipalId node) {
-  const PrincipalEntry& principal = deployment.principals[node.value];
-  const bool separate = !principal.listen.empty();
-  if (Status link = check_listener(principal, separate ? "listen" : "address",
-                                   separate ? principal.listen : principal.address);
-      !link) {
-    return link;
-  }
-  if (Status http = check_listener(principal, "metrics", principal.metrics); !http) return http;
-  for (const NodePort& port : ports_of_node(deployment, node)) {
-    if (Status own = check_listener(principal, port.key(), port.address); !own) return own;
-  }
-  return {};
-}
 
 /// The directory must be writable, or else the nearest ancestor that exists.
 Status check_writable(const std::string& key, const std::filesystem::path& directory) {
@@ -86,12 +51,26 @@ bool only_lacks_keys(const OpenedDeployment& opened, PrincipalId node) {
   return lacks;
 }
 
+Status check_node_data(const OpenedDeployment& opened, const Tables& tables, PrincipalId node) {
+  const Deployment& deployment = tables.deployment;
+  const FilePath directory =
+      local_file(deployment.data_dir) / deployment.principals[node.value].name;
+  if (Status own = check_directory(directory, cluster_record(tables, node)); !own) return own;
+  for (const ObjectEntry& object : deployment.objects) {
+    // Only the application knows the version of its class.
+    if (opened.catalogue->object(object.object.name) == nullptr ||
+        is_marked_frozen(directory, object.storage_name()))
+      continue;
+    if (Status same = check_recorded_code(directory, tables, object); !same) return same;
+  }
+  return {};
+}
+
 Status check_local_node(const OpenedDeployment& opened, const Tables& tables, PrincipalId node,
                         bool generates_keys) {
   const Deployment& deployment = tables.deployment;
   const PrincipalEntry& principal = deployment.principals[node.value];
   const auto directory = std::filesystem::path{deployment.data_dir} / principal.name;
-  if (Status bound = check_own_addresses(deployment, node); !bound) return bound;
   if (Status data = check_writable("[deployment] data_dir", directory); !data) return data;
   if (!deployment.trace.file.empty()) {
     const std::filesystem::path file = trace_path(deployment.trace.file, principal.name);
@@ -106,16 +85,7 @@ Status check_local_node(const OpenedDeployment& opened, const Tables& tables, Pr
   if (!generates_keys || !deployment.tls.ca_file.empty() || has_certificate(deployment, node)) {
     if (const Result<LinkTls> tls = load_link_tls(deployment, node); !tls) return tls.error();
   }
-  if (Status own = check_directory(local_file(directory), cluster_record(tables, node)); !own)
-    return own;
-  for (const ObjectEntry& object : deployment.objects) {
-    // Only the application knows the version of its class.
-    if (opened.catalogue->object(object.object.name) == nullptr ||
-        is_marked_frozen(local_file(directory), object.storage_name()))
-      continue;
-    if (Status same = check_recorded_code(local_file(directory), tables, object); !same)
-      return same;
-  }
+  if (Status own = check_node_data(opened, tables, node); !own) return own;
   return check_proof_keys(deployment, node);
 }
 
@@ -125,14 +95,23 @@ Status check_startup(const OpenedDeployment& opened, const StartupCheck& check) 
   const auto made = opened.tables_to_inspect();
   if (!made) return made.error();
   const Tables& tables = **made;
-  if (Status stores = check_store_settings(tables); !stores) return stores;
-  if (Status port = check_client_ports(tables); !port) return port;
+  if (Status opens = check_stores_and_ports(tables, check.local_nodes); !opens) return opens;
+  if (check.local_nodes.empty())
+    return check_client_ports(tables, revision::present_nodes(tables.deployment).members());
   for (const PrincipalId node : check.local_nodes) {
     if (Status local = check_local_node(opened, tables, node, check.generates_keys); !local) {
       return local;
     }
   }
   return {};
+}
+
+bool fits_data(const OpenedDeployment& opened, const std::vector<std::string>& nodes) {
+  const auto tables = opened.tables_to_inspect();
+  const auto listed = chosen_nodes(opened.deployment, nodes);
+  return tables && listed && std::ranges::all_of(*listed, [&](PrincipalId node) {
+           return check_node_data(opened, **tables, node).ok();
+         });
 }
 
 std::vector<std::string> startup_warnings(const OpenedDeployment& opened,
@@ -143,7 +122,7 @@ std::vector<std::string> startup_warnings(const OpenedDeployment& opened,
     warnings.push_back(std::move(quota));
   for (const PrincipalId node : local_nodes) {
     const PrincipalEntry& principal = deployment.principals[node.value];
-    if (principal.listen.empty() || check_listener(principal, "address", principal.address))
+    if (principal.listen.empty() || check_own_address(principal, "address", principal.address))
       continue;
     warnings.push_back(principal.name + " is advertised at " + principal.address +
                        ", which is not an address of this machine; unless that port is forwarded " +

@@ -23,6 +23,9 @@ struct StartupCheck {
 /// Returns the first error that `parley run` would report.
 Status check_startup(const OpenedDeployment& opened, const StartupCheck& check);
 
+/// Whether the data of the named nodes was written as the deployment would write it.
+bool fits_data(const OpenedDeployment& opened, const std::vector<std::string>& nodes);
+
 /// Likely mistakes that do not keep the nodes from starting, and limits of the check above.
 std::vector<std::string> startup_warnings(const OpenedDeployment& opened,
                                           std::span<const PrincipalId> local_nodes);

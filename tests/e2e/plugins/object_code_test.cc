@@ -106,7 +106,11 @@ TEST_F(ObjectCodeTest, OnlyCompatibleCodeReplaysALog) {
     install(macros, settings);
     tick();
   }
-  EXPECT_THAT(run_parley("config check --node r1 " + file()).output, HasSubstr("objects freeze"));
+  const auto check = [&] { return run_parley("config check --node r1 " + file()).output; };
+  EXPECT_THAT(check(), HasSubstr("a restart does not make this change"));
+  for (const char* copy : {"revision.0", "revision.0.spare"})
+    std::filesystem::remove(folder() / "var/r1" / copy);
+  EXPECT_THAT(check(), HasSubstr("objects freeze"));
   EXPECT_THAT(log_of("r1"), Not(HasSubstr("hidden")));
   install("-DVERSION=2");
   std::filesystem::remove_all(folder() / "var/r1/plugins.kept");
