@@ -23,6 +23,9 @@ parley_add_command_test(e2e_changes e2e 900
   COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/changes.py
           ${CMAKE_BINARY_DIR}
   NEEDS parley parley_node parley_language_module every_plugin)
+parley_add_command_test(e2e_edits e2e 600
+  COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/edits.py ${CMAKE_BINARY_DIR}
+  NEEDS parley every_plugin)
 parley_add_command_test(e2e_ports e2e 600
   COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/ports.py ${CMAKE_BINARY_DIR}
   NEEDS parley parley_node every_plugin frontend_memcached)

@@ -517,6 +517,66 @@ class FirstStepsTest(unittest.TestCase):
         self.parley("simulate", "--seed", "1", "--faults", "none", "--trace", "run")
         self.parley("replay", "--simulated", *map(str, self.folder.glob("run.*")))
 
+    def test_check_accepts_the_first_edit_of_a_store(self) -> None:
+        self.start()
+        self.file.write_text(self.file.read_text().replace("multi_paxos", "raft"))
+        self.assertIn("`parley apply` makes it", self.parley("config", "check"))
+        self.parley("apply")
+        self.file.write_text(self.file.read_text().replace('"raft"', '"caspaxos"'))
+        for words in (["config", "check"], ["plan"]):
+            self.assertIn("supports no handover", self.parley(*words, status=78))
+
+    def test_commands_without_a_file_see_the_plugins_of_the_folder(self) -> None:
+        self.file.write_text('[plugins]\ndirectories = ["own"]\n')
+        (self.folder / "own").mkdir()
+        self.parley("plugins", "new", "--kind", "authenticator", "--language", "c", "my_mac")
+        subprocess.run(["cc", "-shared", "-fPIC", "my_mac/my_mac.c", "-o", "own/my_mac.so"],
+                       cwd=self.folder, check=True)
+        for words in (["plugins", "list"], ["config", "schema"]):
+            self.assertRegex(self.parley(*words), "(?s)hmac_sha256.*my_mac|my_mac.*hmac_sha256")
+        self.assertNotIn("my_mac", self.parley("plugins", "list", "--directory", "my_mac"))
+
+    def test_a_file_of_the_wrong_type_gets_one_line_with_the_right_command(self) -> None:
+        shutil.copy(ROOT / "configs/register.toml", self.file)
+        shutil.copy(ROOT / "apps/examples/paxos/paxos.mommie", self.folder / "my paxos.mommie")
+        shutil.copy(ROOT / "apps/examples/cleanup/cleanup.pf", self.folder)
+        shutil.copy(Path(PARLEY).parents[1] / "plugins/store/memory.so", self.folder)
+        self.parley("simulate", "--seed", "1", "--faults", "none", "--trace", "run")
+        trace = next(self.folder.glob("run.*")).name
+        for command, file, status, right in (
+            ("check", "parley.toml", 65, "config check parley.toml"),
+            ("prove", "parley.toml", 65, "config check parley.toml"),
+            ("prove", "cleanup.pf", 2, "check cleanup.pf"),
+            ("fmt", "memory.so", 65, "plugins inspect memory.so"),
+            ("tla", trace, 65, f"trace show {trace}"),
+            ("config check", "my paxos.mommie", 78, "check 'my paxos.mommie'"),
+            ("simulate", "cleanup.pf", 78, "check cleanup.pf"),
+            ("start", "cleanup.pf", 74, "check cleanup.pf"),
+            ("plugins inspect", "cleanup.pf", 78, "check cleanup.pf"),
+            ("plugins validate", "parley.toml", 1, "config check parley.toml"),
+            ("trace show", "memory.so", 65, "plugins inspect memory.so"),
+            ("objects import register", trace, 65, f"trace show {trace}"),
+        ):
+            with self.subTest(command=command, file=file):
+                [line] = self.parley(*command.split(), file, status=status).splitlines()
+                self.assertIn(f"`parley {right}`", line)
+        report = self.attempt("config", "check", "cleanup.pf", "--json").stdout
+        self.assertEqual(json.loads(report)[0]["code"], "D0003")
+
+    def test_explain_knows_every_condition_and_alert(self) -> None:
+        conditions = re.findall(r'\{ConditionKind::\w+, "(\w+)"',
+                                (ROOT / "apps/control/health/condition.cc").read_text())
+        alerts = re.findall(r"- alert: (\w+)", (ROOT / "monitoring/rules/node.yml").read_text())
+        listed = {each["code"] for each in json.loads(self.parley("explain", "--json"))}
+        self.assertEqual({name for name in listed if not re.fullmatch(r"[A-Z]\d{4}", name)},
+                         {*conditions, *alerts})
+        text = self.parley("explain", "no_quorum")
+        self.assertRegex(text, r"(?s)Remedy: Start the members.*ParleyNoLeader.*Effect: unready")
+        self.assertNotIn("<!--", self.parley("explain", "writes_set_aside"))
+        text = self.parley("explain", "ParleyNodeDown")
+        self.assertIn("replace it (docs/runbooks/replace-node.md)", text)
+        self.assertIn("'ParleyNoLeader'", self.parley("explain", "ParleyNoLeadr", status=2))
+
     def test_reports_begin_with_the_verdict(self) -> None:
         self.file.write_text((ROOT / "configs/register.toml").read_text())
         report = self.parley("simulate", "--seed", "1")
