@@ -38,7 +38,7 @@ class EditsTest(unittest.TestCase):
         """Returns the generated file."""
         with open(self.log, "wb") as log:
             self.store = subprocess.Popen(
-                [PARLEY, "start", "--port", "0", "--nodes", "3", "--schema", "2", *options],
+                [PARLEY, "start", "--port", "0", "--schema", "2", *options],
                 cwd=self.servers.folder, stdout=log, stderr=log)
         self.addCleanup(self.stop)
         wait_until("the store is ready",
@@ -98,7 +98,7 @@ class EditsTest(unittest.TestCase):
         }
 
     def test_check_and_plan_agree_before_and_after_the_first_apply(self) -> None:
-        text = self.start("--api", "etcd")
+        text = self.start("--nodes", "3", "--api", "etcd")
         edits = self.edits_of(text)
         for revision in (0, 1):
             for name, (edited, status, part) in edits.items():
@@ -118,7 +118,7 @@ class EditsTest(unittest.TestCase):
             self.expect(0, "", "apply")
 
     def test_check_judges_a_change_of_stopped_nodes_and_leaves_their_files(self) -> None:
-        text = self.start("--api", "etcd")
+        text = self.start("--nodes", "3", "--api", "etcd")
         self.stop()
 
         def contents() -> dict[Path, bytes]:
@@ -132,8 +132,16 @@ class EditsTest(unittest.TestCase):
                 self.expect(status, part, "config", "check")
         self.assertTrue(contents() == before)
 
+    def test_an_edit_that_no_start_takes_is_valid_only_while_the_nodes_run(self) -> None:
+        text = self.start("--backend", "pbft", "--nodes", "4")
+        self.file.write_text(text.replace('use = "pbft"', 'use = "pbft", INTERVAL = 32'))
+        self.expect(0, "hand over kv", "plan")
+        self.expect(0, "a node would not start with it yet", "config", "check")
+        self.stop()
+        self.expect(78, "INTERVAL=32", "config", "check")
+
     def test_nodes_stay_ready_while_objects_start(self) -> None:
-        text = self.start()
+        text = self.start("--nodes", "3")
         alarms: set[str] = set()
         done = threading.Event()
 
@@ -161,7 +169,7 @@ class EditsTest(unittest.TestCase):
         self.assertEqual(alarms, set())
 
     def test_an_object_that_cannot_start_makes_its_node_unready(self) -> None:
-        text = self.start()
+        text = self.start("--nodes", "3")
         os.kill(int(re.findall(r"r3 +process (\d+)", self.log.read_text())[0]), signal.SIGKILL)
         wait_until("the others serve",
                    lambda: all(self.get(node, "/readyz") == "ready\n" for node in NODES[:2]))

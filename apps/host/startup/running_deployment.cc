@@ -136,10 +136,11 @@ Result<OpenedDeployment> RunningDeployment::open_last_run(const std::vector<std:
   nodes_ = nodes;
   const Result<Revision> latest = latest_revision(directories_);
   if (!latest) return latest.error();
+  // Without a history, a start ignores the kept document. A plan begins from it in any case.
   StoredStart stored{.revision = std::make_shared<const Revision>(*latest),
                      .applied = summary_of(latest->documents.back().content),
                      .settings = first_node_settings(directories_),
-                     .knows_cluster = knows_cluster(directories_.front())};
+                     .knows_cluster = follows_file_ || knows_cluster(directories_.front())};
   if (const auto kept = kept_document(directories_.front()).find()) stored.kept = summary_of(*kept);
   plugins_.prepare_start(directories_, stored.revision);
   const OwnFile own{path()};

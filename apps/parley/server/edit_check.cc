@@ -1,7 +1,10 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/parley/server/edit_check.h"
 
+#include <unistd.h>
+
 #include "apps/control/revision/electorate.h"
+#include "apps/host/admin/admin_socket.h"
 #include "apps/host/revision/base_comment.h"
 #include "apps/host/revision/founding_key.h"
 #include "apps/host/startup/change_checks.h"
@@ -47,9 +50,9 @@ Status check_restart(const EditedFile& file, const revision::Revision& stored,
 }
 
 /// The nodes of this machine as they last ran, without the file's edits.
-class StoppedNodes {
+class LastRun {
  public:
-  StoppedNodes(const EditedFile& file, const revision::Revision& stored)
+  LastRun(const EditedFile& file, const revision::Revision& stored)
       : nodes_(file.path, file.plugin_directories),
         stored_(std::make_shared<const revision::Revision>(stored)),
         files_(file.files) {
@@ -77,6 +80,16 @@ class StoppedNodes {
     const revision::DocumentFiles ran = revision::files_of(nodes_.history().back().content);
     return revision::defines_same_cluster(ran.text, files_.text) && ran.sources == files_.sources &&
            last_run_.plugins == edited.plugins;
+  }
+  const OpenedDeployment& opened() const { return last_run_; }
+  /// Whether the process of one of them is up, and so could take an apply.
+  bool has_running_node() const {
+    return std::ranges::any_of(local_.members(), [&](PrincipalId node) {
+      const Result<int> socket =
+          connect_admin_socket(admin_socket_path(last_run_.deployment, node));
+      if (socket) ::close(*socket);
+      return socket.ok();
+    });
   }
   bool has_same_text() const {
     return revision::files_of(nodes_.history().back().content).text == files_.text;
@@ -121,7 +134,7 @@ Result<EditNotes> check_change(const EditedFile& file, const revision::Revision&
   if (file.opened.with_stand_ins != nullptr) {
     return takes_file ? EditNotes{} : unplanned_because("only the application has its classes");
   }
-  StoppedNodes nodes{file, stored};
+  LastRun nodes{file, stored};
   if (const Status opened = nodes.open(holders); !opened)
     return takes_file ? EditNotes{} : unplanned_because(opened.error().message);
   const bool edits_only_settings = nodes.has_same_instances(file.opened);
@@ -142,6 +155,18 @@ Result<EditNotes> check_change(const EditedFile& file, const revision::Revision&
                    refusal.message};
 }
 
+/// Before the first apply, an edit of the instances can keep a node from starting: it may need new
+/// keys, and a node without a history, such as a Byzantine replica, has no earlier file to start
+/// with.
+bool is_left_to_an_apply(const EditedFile& file, const revision::Revision& stored,
+                         const std::vector<std::string>& holders) {
+  if (!stored.is_first() || holders.empty()) return false;
+  LastRun nodes{file, stored};
+  return nodes.open(holders) && nodes.has_running_node() &&
+         !nodes.has_same_instances(file.opened) && check_nodes_start(file, nodes.opened()) &&
+         (nodes.plan(false) || nodes.plan(true));
+}
+
 }  // namespace
 
 Result<std::vector<std::string>> check_edit(const EditedFile& file) {
@@ -159,8 +184,12 @@ Result<std::vector<std::string>> check_edit(const EditedFile& file) {
   const std::vector<std::string> holders = nodes_with_data(file);
   const bool takes_file =
       stored->is_first() && (holders.empty() || fits_data(file.opened, holders));
-  if (Status starts = check_restart(file, *stored, holders, takes_file); !starts)
-    return starts.error();
+  if (Status starts = check_restart(file, *stored, holders, takes_file); !starts) {
+    if (!is_left_to_an_apply(file, *stored, holders)) return starts.error();
+    return EditNotes{
+        "warning: the cluster can change to this file, but a node would not start with it yet: " +
+        starts.error().message};
+  }
   if (holders.empty()) return EditNotes{};
   return check_change(file, *stored, holders, takes_file);
 }

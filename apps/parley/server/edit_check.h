@@ -18,8 +18,8 @@ struct EditedFile {
   const revision::DocumentFiles& files;  ///< What `opened` was read from.
 };
 
-/// Returns notes for the user. It fails if the nodes would not start with the file, or if neither
-/// a restart nor an apply could bring it into effect.
+/// Returns notes for the user. It fails if neither a restart nor an apply could bring the file into
+/// effect, or if the nodes would not start for a reason that no apply removes.
 Result<std::vector<std::string>> check_edit(const EditedFile& file);
 
 }  // namespace parley

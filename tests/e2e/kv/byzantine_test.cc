@@ -101,9 +101,6 @@ TEST(ByzantineStoreTest, ADirectoryIsRefusedUnderOtherConstantsOrWithoutItsSigna
   cluster.start_all();
   ASSERT_EQ(cluster.answer("SET key 1"), "OK\n");
   for (const std::string& node : ByzantineCluster::names) cluster.kill_hard(node);
-  // With its previous file, the node would start and leave the change to an apply.
-  for (const std::string copy : {"revision.0", "revision.0.spare"})
-    std::filesystem::remove(cluster.path("var/r2/" + copy));
   const auto checked = [&](const std::string& backend, const std::string& mechanisms) {
     const std::string file = cluster.write_deployment("changed.toml", backend, mechanisms);
     EXPECT_EQ(run_parley("keys gen " + file).status, 0);

@@ -60,11 +60,6 @@ TEST(Objects020Test, ByzantineStoresOpenUnderProgramsThatSucceedTheirs) {
         cluster.stop(SIGKILL);
       }
     }
-    // With its previous file, the node would start and leave the change to an apply.
-    for (const auto& node : std::filesystem::directory_iterator{cluster.folder() / "data"}) {
-      for (const char* copy : {"revision.0", "revision.0.spare"})
-        std::filesystem::remove(node.path() / copy);
-    }
     for (const auto& [pattern, replacement, error] :
          {std::tuple{"Nat second = 7", "Int second = 7", "variable 'second' to keep its type"},
           std::tuple{"RECORD Place", "RECORD Early { } $&", "record 'Place' unchanged"},
