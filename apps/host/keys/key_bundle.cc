@@ -5,7 +5,6 @@
 
 #include <fstream>
 #include <iterator>
-#include <map>
 #include <optional>
 
 #include "apps/host/keys/certificate_files.h"
@@ -13,7 +12,6 @@
 #include "apps/host/keys/key_plan.h"
 #include "apps/host/keys/list_keys.h"
 #include "apps/host/os/replace_file.h"
-#include "apps/host/os/tar_archive.h"
 #include "apps/service/resp_settings.h"
 
 namespace parley {
@@ -50,10 +48,6 @@ class Bundle {
                        .content = {std::istreambuf_iterator<char>{in}, {}}};
   }
 
-  void replace_content(const std::filesystem::path& path, const std::string& content) {
-    entries_[path.filename()].content = content;
-  }
-
   void add_key_folder(const std::filesystem::path& folder) {
     std::error_code error;
     if (!std::filesystem::exists(folder, error)) return;  // The node needs no keys.
@@ -71,13 +65,9 @@ class Bundle {
     if (error) fail(folder, error.message());
   }
 
-  Result<std::string> archive() {
-    std::string archive;
-    for (const auto& [path, entry] : entries_) {
-      if (!append_tar_entry(archive, path, entry)) fail(path, "the path is too long for a bundle");
-    }
+  Result<BundleEntries> take_entries() {
     if (!status_) return status_.error();
-    return finish_tar(std::move(archive));
+    return std::move(entries_);
   }
 
  private:
@@ -91,7 +81,7 @@ class Bundle {
   }
 
   std::filesystem::path base_;
-  std::map<std::filesystem::path, TarEntry> entries_;  ///< A folder sorts before its content.
+  BundleEntries entries_;
   Status status_;
 };
 
@@ -110,10 +100,8 @@ Status check_bundled_keys(const Deployment& deployment, const Catalogue& catalog
   return tls ? Status{} : tls.error();
 }
 
-Result<std::filesystem::path> write_key_bundle(const Deployment& deployment,
-                                               const std::filesystem::path& file, PrincipalId node,
-                                               const std::filesystem::path& directory,
-                                               const std::string* text) {
+Result<BundleEntries> key_bundle_entries(const Deployment& deployment,
+                                         const std::filesystem::path& file, PrincipalId node) {
   const PrincipalEntry& principal = deployment.principals[node.value];
   const std::filesystem::path keys = keys_directory(deployment);
   Bundle bundle{file};
@@ -124,7 +112,6 @@ Result<std::filesystem::path> write_key_bundle(const Deployment& deployment,
                                                (keys / principal.name).string() + " yourself"};
   }
   bundle.add_file(file, KeyPrivacy::Public, "root");
-  if (text != nullptr) bundle.replace_content(file, *text);
   for (const std::string& plugins : deployment.plugin_directories) {
     bundle.add_directory(plugins, 0755, "root");
   }
@@ -144,11 +131,25 @@ Result<std::filesystem::path> write_key_bundle(const Deployment& deployment,
     bundle.add_file(entry.tls.key, KeyPrivacy::Secret, "parley");
     bundle.add_file(entry.tls.client_ca, KeyPrivacy::Public, "parley");
   }
-  const Result<std::string> archive = bundle.archive();
-  if (!archive) return archive.error();
+  return bundle.take_entries();
+}
+
+Result<std::filesystem::path> write_key_bundle(const Deployment& deployment,
+                                               const std::filesystem::path& file, PrincipalId node,
+                                               const std::filesystem::path& directory,
+                                               const std::string* text) {
+  Result<BundleEntries> entries = key_bundle_entries(deployment, file, node);
+  if (!entries) return entries.error();
+  if (text != nullptr) (*entries)[file.filename()].content = *text;
+  std::string archive;
+  for (const auto& [name, entry] : *entries) {
+    if (!append_tar_entry(archive, name, entry))
+      return Error{ErrorCode::Io, name.string() + ": the path is too long for a bundle"};
+  }
+  archive = finish_tar(std::move(archive));
   if (Status made = make_directory_durably(directory); !made) return made.error();
-  std::filesystem::path path = directory / (principal.name + ".tar");
-  if (Status written = write_private_file(path, *archive); !written) return written.error();
+  std::filesystem::path path = directory / (deployment.principals[node.value].name + ".tar");
+  if (Status written = write_private_file(path, archive); !written) return written.error();
   return path;
 }
 

@@ -9,7 +9,9 @@
 #pragma once
 
 #include <filesystem>
+#include <map>
 
+#include "apps/host/os/tar_archive.h"
 #include "core/base/result.h"
 #include "core/kernel/catalogue.h"
 #include "core/kernel/deployment.h"
@@ -20,8 +22,15 @@ namespace parley {
 Status check_bundled_keys(const Deployment& deployment, const Catalogue& catalogue,
                           PrincipalId node);
 
-/// Writes or replaces `directory`/NODE.tar with mode 0600, and returns its path. `file` is the
-/// deployment file, whose folder must contain the key directory. `text` replaces its content.
+/// By their paths in the archive. A folder sorts before its content.
+using BundleEntries = std::map<std::filesystem::path, TarEntry>;
+
+/// `file` is the deployment file, whose folder must contain the key directory.
+Result<BundleEntries> key_bundle_entries(const Deployment& deployment,
+                                         const std::filesystem::path& file, PrincipalId node);
+
+/// Writes or replaces `directory`/NODE.tar with mode 0600, and returns its path. `text` replaces
+/// the content of the deployment file.
 Result<std::filesystem::path> write_key_bundle(const Deployment& deployment,
                                                const std::filesystem::path& file, PrincipalId node,
                                                const std::filesystem::path& directory,

@@ -28,19 +28,6 @@ std::filesystem::path data_dir_record(const Deployment& deployment, PrincipalId 
   return keys_directory(deployment) / deployment.principals[node.value].name / "data_dir";
 }
 
-Result<std::string> text_for_host(const Deployment& deployment, const std::filesystem::path& file,
-                                  const std::string& text, PrincipalId node) {
-  const Result<std::optional<std::string>> recorded = recorded_host_data_dir(deployment, node);
-  if (!recorded) return recorded.error();
-  const std::optional<std::string>& data_dir = *recorded;
-  if (!data_dir) return text;
-  TomlEditor editor{text};
-  editor.set({"deployment", "data_dir"}, json_quoted(*data_dir));
-  // By default the keys are in the data directory, but the bundle keeps them beside the file.
-  editor.set({"keys", "directory"}, json_quoted(relative_key_directory(deployment, file)));
-  return editor.result();
-}
-
 /// The service may not write beside its deployment file. A node that has its data here is known to
 /// run in another way.
 void warn_of_relative_data_dir(const Deployment& deployment, const std::string& text,
@@ -104,6 +91,19 @@ std::string relative_key_directory(const Deployment& deployment,
   return std::filesystem::absolute(keys_directory(deployment))
       .lexically_normal()
       .lexically_relative(std::filesystem::absolute(file).lexically_normal().parent_path());
+}
+
+Result<std::string> text_for_host(const Deployment& deployment, const std::filesystem::path& file,
+                                  const std::string& text, PrincipalId node) {
+  const Result<std::optional<std::string>> recorded = recorded_host_data_dir(deployment, node);
+  if (!recorded) return recorded.error();
+  const std::optional<std::string>& data_dir = *recorded;
+  if (!data_dir) return text;
+  TomlEditor editor{text};
+  editor.set({"deployment", "data_dir"}, json_quoted(*data_dir));
+  // By default the keys are in the data directory, but the bundle keeps them beside the file.
+  editor.set({"keys", "directory"}, json_quoted(relative_key_directory(deployment, file)));
+  return editor.result();
 }
 
 bool knows_cluster_here(const Deployment& deployment) {

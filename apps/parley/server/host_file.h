@@ -25,6 +25,10 @@ Result<std::optional<std::string>> recorded_host_data_dir(const Deployment& depl
 /// The path from the folder of the deployment file `file` to its key directory.
 std::string relative_key_directory(const Deployment& deployment, const std::filesystem::path& file);
 
+/// `text`, which is the content of `file`, with the directories of the node's host.
+Result<std::string> text_for_host(const Deployment& deployment, const std::filesystem::path& file,
+                                  const std::string& text, PrincipalId node);
+
 /// Whether a data directory on this machine shows that the deployment's cluster has been founded.
 bool knows_cluster_here(const Deployment& deployment);
 /// How this machine can tell that the cluster of the file `text` exists; empty if it cannot.
