@@ -19,6 +19,13 @@ parley_add_command_test(e2e_first_steps e2e 600
   COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/first_steps.py
           ${CMAKE_BINARY_DIR}
   NEEDS parley every_plugin)
+foreach(part folder machines)
+  parley_add_command_test(e2e_ssh_${part} e2e 900
+    COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/ssh_${part}.py
+            ${CMAKE_BINARY_DIR}
+    NEEDS parley every_plugin)
+endforeach()
+set_tests_properties(e2e_ssh_machines PROPERTIES SKIP_RETURN_CODE 3)
 parley_add_command_test(e2e_changes e2e 900
   COMMAND /usr/bin/python3 -B ${CMAKE_CURRENT_SOURCE_DIR}/compatibility/changes.py
           ${CMAKE_BINARY_DIR}

@@ -1,6 +1,7 @@
 // SPDX-License-Identifier: Apache-2.0
 //
 // The program `parley`.
+#include "apps/parley/ssh/ssh_option.h"
 #include "apps/parley/verbs/verbs.h"
 
 namespace parley::verbs {
@@ -17,6 +18,7 @@ void add_verbs(CLI::App& app, Action& action) {
             {add_simulate, add_check, add_explore, add_prove, add_tla, add_verify, add_trace,
              add_replay});
   add_group(app, action, "Other commands", {add_explain, add_version, add_completion});
+  ssh::add_ssh_option(app, action);
   add_manual(app, action);
 }
 

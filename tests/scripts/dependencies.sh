@@ -219,6 +219,14 @@ ensure_service() {
   disable_service "$1"
 }
 
+# The test starts an sshd of its own. An existing installation and its service are left unchanged.
+ensure_ssh_server() {
+  ensure_packages openssh-client sudo iproute2 nftables openssl redis-tools
+  if [[ -x /usr/sbin/sshd ]] || command -v sshd >/dev/null; then return; fi
+  ensure_packages_quietly openssh-server
+  disable_service ssh
+}
+
 # The tests compare Parley's replies with those of Redis.
 ensure_redis_server() { ensure_service redis-server; }
 

@@ -270,7 +270,12 @@ class GrowCommand {
       for (const StarterNode& node : plan_.added)
         fmt::print("  parley run{} --node {}\n", file, node.name);
     } else if (!plan_.added.empty()) {
-      fmt::print("\nInstall the parley package on each new host. Then copy, unpack and start:\n");
+      fmt::print("\nInstall the parley package on each new host. ");
+      if (nodes_here_.empty()) {
+        fmt::print("This then does all the rest:\n\n  parley apply{} --ssh\n\n", file);
+      }
+      fmt::print("{}, unpack and start:\n",
+                 nodes_here_.empty() ? "Or do that by hand. Copy" : "Then copy");
       print_start_steps(folder_, plan_.added, file_.filename());
     }
     const bool applies_here = plan_.local || !nodes_here_.empty();
@@ -310,7 +315,8 @@ class GrowCommand {
         unbundled_.insert(plugins);
     }
     for (const std::string& path : unbundled_)
-      fmt::print(stderr, "warning: {} is in no bundle; copy it to each new host\n", path);
+      fmt::print(stderr, "warning: {} is in no bundle; without --ssh, copy it to each new host\n",
+                 path);
     const auto object = std::ranges::find(deployment.objects, plan_.object, &ObjectEntry::name);
     const std::vector<PrincipalId>& members = object->membership.order;
     std::map<std::string, std::vector<std::string>> members_on;

@@ -104,7 +104,11 @@ void print_next_steps(const InitOptions& options, const StarterDeployment& plan)
           "  parley keys bundle {}\n",
           shell_word(file));
     }
-    fmt::print("\nInstall the parley package on each host. Then copy, unpack and start:\n");
+    fmt::print(
+        "\nInstall the parley package on each host. This then delivers the files, starts the "
+        "nodes\nand founds the store:\n\n  parley apply {} --ssh --found\n\n"
+        "Or do that by hand. Copy, unpack and start:\n",
+        shell_word(file));
     print_start_steps(directory, plan.nodes, starter_file);
   }
   const StarterNode& first = plan.nodes.front();

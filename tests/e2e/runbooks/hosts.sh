@@ -21,6 +21,15 @@ declare -A node_on=([a.example]=r1 [b.example]=r2 [c.example]=r3 [d.example]=r4 
 declare -A ip_of=([a.example]=127.0.0.1 [b.example]=127.0.0.2 [c.example]=127.0.0.3
   [d.example]=127.0.0.4 [e.example]=127.0.0.5 [new.example]=127.0.0.33)
 
+# For `parley --ssh`, a host is reachable once its node's folder exists.
+export STAND_IN_HOSTS=$practice_dir/hosts
+PATH=$SOURCE_DIR/tests/e2e/ssh/stand_ins:$PATH
+mkdir "$STAND_IN_HOSTS"
+for host in "${!ip_of[@]}"; do ln -s "../${node_on[$host]}" "$STAND_IN_HOSTS/${ip_of[$host]}"; done
+
+# stop_service HOST: stops a node that `parley apply --ssh` has started.
+stop_service() { command ssh "${ip_of[$1]}" "systemctl stop parley@${node_on[$1]}" </dev/null; }
+
 on_host() {
   present_host=$1
   mkdir -p "$practice_dir/$1" && cd "$practice_dir/$1" || return
