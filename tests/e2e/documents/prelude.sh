@@ -1,8 +1,8 @@
 # shellcheck shell=bash
 # SPDX-License-Identifier: Apache-2.0
 #
-# The runner sources this file in each page's shell. Hidden steps may call `eventually` and
-# `stop_background`; the names that begin with `runner_` belong to shell.py.
+# The runner sources this file in each page's shell. Hidden steps may call `eventually`,
+# `shown_toml` and `stop_background`; the names that begin with `runner_` belong to shell.py.
 
 set -o pipefail
 declare -A runner_jobs=() runner_stopped=()
@@ -17,6 +17,13 @@ eventually() {
     fi
     sleep 0.1
   done
+}
+
+# shown_toml PAGE LINE: prints the page's first block of TOML that has this line, from there on.
+shown_toml() {
+  awk -v first="$2" '/^```/ { if (found) exit; inside = $0 == "```toml" }
+    inside && $0 == first && !found { found = 1; print "" } found; END { exit !found }' \
+    "$SOURCE_DIR/$1"
 }
 
 # stop_background NAME [SIGNAL]: presses Ctrl-C in that command's terminal, or sends the signal,
