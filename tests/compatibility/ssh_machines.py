@@ -83,7 +83,6 @@ class FirstDayTest(unittest.TestCase):
         self.counted: list[str] = []
         self.folder = HOME
         self.variables = {"PATH": "/usr/local/bin:/usr/bin:/bin", "HOME": str(HOME)}
-        self.daemons: list[subprocess.Popen[bytes]] = []
         for host in HOSTS:
             self.boot(host)
 
@@ -95,7 +94,9 @@ class FirstDayTest(unittest.TestCase):
                         f"-n {name} address add {HOSTS[host]}/24 dev eth0",
                         f"-n {name} link set eth0 up", f"-n {name} link set lo up"):
             execute("ip", *command.split())
-        self.daemons.append(subprocess.Popen(["ip", "netns", "exec", name, "sh", "-ec", BOOT_HOST]))
+        sshd = subprocess.Popen(["ip", "netns", "exec", name, "sh", "-ec", BOOT_HOST])
+        self.addCleanup(sshd.wait)
+        self.addCleanup(sshd.kill)
         wait_until(f"{host} has booted", lambda: self.attempt(f"ssh {host} true").returncode == 0)
 
     def attempt(self, command: str) -> subprocess.CompletedProcess[str]:
