@@ -1,7 +1,7 @@
 # SPDX-License-Identifier: Apache-2.0
 cmake_minimum_required(VERSION 3.25)
 # The only definition of the release. tests/tidy checks the files that must repeat it.
-project(parley VERSION 0.5.0 LANGUAGES CXX)
+project(parley VERSION 0.6.0 LANGUAGES CXX)
 
 option(PARLEY_WERROR "Warnings are errors" ${PROJECT_IS_TOP_LEVEL})
 option(PARLEY_BENCH "Build the benchmarks" OFF)

@@ -5,7 +5,7 @@
 name: parley
 
 x-container: &container
-  image: ${PARLEY_IMAGE:-parley:0.5.0}
+  image: ${PARLEY_IMAGE:-parley:0.6.0}
   read_only: true
   cap_drop: [ALL]
   security_opt: ["no-new-privileges:true"]

@@ -38,7 +38,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: simulate
-          image: parley:0.5.0
+          image: parley:0.6.0
           command:
             - parley
             - simulate
@@ -84,7 +84,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: merge
-          image: parley:0.5.0
+          image: parley:0.6.0
           command: [sh, -c, "parley simulate --merge shard-*.json"]
           workingDir: /reports
           volumeMounts: [{ name: reports, mountPath: /reports }]
