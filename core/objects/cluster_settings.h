@@ -28,7 +28,7 @@ inline constexpr std::uint32_t cluster_version_large_values = 4;
 /// From this version on, an object may record blocked clients and defer methods for their sake.
 inline constexpr std::uint32_t cluster_version_waits = 5;
 /// The highest version whose rules this release implements.
-inline constexpr std::uint32_t cluster_version_supported = 7;
+inline constexpr std::uint32_t cluster_version_supported = 8;
 
 /// A quota as one node proposes it.
 struct QuotaProposal {

@@ -122,18 +122,30 @@ CommandReply scan_elements(Call& call, const Scanned& scanned) {
       call.words.subspan(2), false, call.state.has_newer_options() ? scanned.keys_only_option : "");
   if (const auto* const refusal = std::get_if<CommandReply>(&parsed)) return *refusal;
   Scan scan = std::get<Scan>(parsed);
-  const bool is_bounded = call.state.cluster_version >= version_with_byte_limits;
-  if (is_bounded) scan.page_size_max = collection_page_size_max;
+  const std::uint32_t version = call.state.cluster_version;
+  if (version >= version_with_byte_limits) scan.page_size_max = collection_page_size_max;
+  const bool charges_keys_only = scan.keys_only && version >= version_with_whole_scans;
+  const auto charge_of = [&](const Entry& element) {
+    return 2 * reply_item_charge + (charges_keys_only ? element.key().size() : element.bytes());
+  };
   const auto add = [&](const Entry& element, Elements& found) {
     if (element.deadline_ms() <= call.keys.expired_to_ms()) return true;
-    if (!call.take_room(2 * reply_item_charge + element.bytes(), scanned.second ? 4 : 2))
-      return false;
+    if (!call.take_room(charge_of(element), scanned.second ? 4 : 2)) return false;
     found.push_back(&element);
     return true;
   };
   const ScanRules rules{.add = add, .second = scan.keys_only ? nullptr : scanned.second};
-  if (scanned.all.empty() || (is_bounded && !std::ranges::all_of(scanned.all, is_short_element)))
-    return scan_tree(call, scan, *scanned.by_hash, rules);
+  const auto returns_all = [&] {
+    if (version < version_with_byte_limits) return true;
+    if (version < version_with_whole_scans)
+      return std::ranges::all_of(scanned.all, is_short_element);
+    MeteredGlob wanted{call, scan.pattern};
+    std::size_t size = 0;
+    for (const Entry* const element : scanned.all)
+      if (wanted.matches(element->key())) size += charge_of(*element);
+    return size <= collection_page_size_max;
+  };
+  if (scanned.all.empty() || !returns_all()) return scan_tree(call, scan, *scanned.by_hash, rules);
   // The cursor is ignored, so a scan of a collection that has become small misses nothing.
   MeteredGlob pattern{call, scan.pattern};
   Elements items;

@@ -57,6 +57,9 @@ inline constexpr std::uint32_t version_with_tracked_shifts = 7;
 inline constexpr std::uint32_t version_with_kept_waits = 7;
 /// From this version on, databases can be caches (eviction.h).
 inline constexpr std::uint32_t version_with_eviction = 7;
+/// From this version on, only the size of the reply makes a scan page a small collection. A script
+/// may write what it has scanned, so all replicas must change that rule at the same log position.
+inline constexpr std::uint32_t version_with_whole_scans = 8;
 
 inline constexpr std::size_t key_size_max = std::size_t{64} << 10;
 inline constexpr std::size_t value_size_max = std::size_t{512} << 10;

@@ -15,7 +15,7 @@ class Version4Test : public KvCluster {
     return line == std::string::npos ? 0 : std::stod(all.substr(all.find("} ", line) + 2, 32));
   }
   bool reaches_version_4(const std::string& node) const {
-    return eventually([&] { return labelled_metric(node, "parley_cluster_version") == 7; });
+    return eventually([&] { return labelled_metric(node, "parley_cluster_version") == 8; });
   }
 };
 

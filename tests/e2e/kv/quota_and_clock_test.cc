@@ -31,13 +31,13 @@ TEST_F(SmallQuotaTest, EveryNodeRefusesTheSameWritesAlsoAfterARestart) {
     EXPECT_TRUE(cli(node, "COPY a c").output.starts_with("OOM ")) << node;
     EXPECT_TRUE(exports(node, "parley_kv_oom_total 1"));
     EXPECT_TRUE(
-        eventually([&] { return exports(node, "parley_cluster_version{object=\"kv\"} 7"); }));
+        eventually([&] { return exports(node, "parley_cluster_version{object=\"kv\"} 8"); }));
     EXPECT_TRUE(exports(node, "parley_kv_memory_quota_bytes{object=\"kv\"} 1048576"));
     EXPECT_TRUE(eventually(
         [&] { return exports(node, "parley_kv_memory_used_bytes{object=\"kv\"} 1000194"); }));
   }
   const std::string info = cli("r1", "INFO").output;
-  for (const char* line : {"used_memory:1000194\r", "maxmemory:1048576\r", "cluster_version:7\r"}) {
+  for (const char* line : {"used_memory:1000194\r", "maxmemory:1048576\r", "cluster_version:8\r"}) {
     EXPECT_NE(info.find(line), std::string::npos) << line;
   }
   EXPECT_EQ(cli("r3", "DEL b").output, "1\n");
@@ -45,7 +45,7 @@ TEST_F(SmallQuotaTest, EveryNodeRefusesTheSameWritesAlsoAfterARestart) {
 }
 
 TEST_F(SmallQuotaTest, ARequestFarBeyondTheQuotaIsNotUploaded) {
-  ASSERT_TRUE(eventually([&] { return exports("r1", "parley_cluster_version{object=\"kv\"} 7"); }));
+  ASSERT_TRUE(eventually([&] { return exports("r1", "parley_cluster_version{object=\"kv\"} 8"); }));
   const std::string set = "head -c 17000000 /dev/zero | redis-cli -p " + port("r1") + " -x SET k";
   EXPECT_PRED_FORMAT2(::testing::IsSubstring, "OOM a request of", run_shell(set).output);
   EXPECT_EQ(cli("r1", "SET k v").output, "OK\n");

@@ -234,6 +234,10 @@ TEST_F(CollectionsTest, APageIsBoundedByItsCountAndInBytes) {
       {7, "hscan", 100, 65, "10", 10},    {7, "zscan", 100, 65, "10", 10},
       {7, "hscan", 10, 1 << 20, "99", 3}, {7, "zscan", 10, 1 << 20, "99", 3},
       {7, "sscan", 10, 1 << 20, "99", 3}, {7, "hscan", 2, 5 << 20, "99", 1},
+      {8, "hscan", 512, 8000, "10", 512}, {8, "zscan", 128, 70, "10", 128},
+      {8, "hscan", 513, 1, "10", 10},     {8, "zscan", 129, 70, "10", 10},
+      {8, "hscan", 3, 1 << 20, "1", 3},   {8, "zscan", 3, 1 << 20, "1", 3},
+      {8, "hscan", 4, 1 << 20, "99", 3},  {8, "zscan", 4, 1 << 20, "1", 1},
   };
   for (const auto& [version, scan, elements, size, count, largest_page] : cases) {
     SCOPED_TRACE(scan + " of " + std::to_string(size) + " in version " + std::to_string(version));
@@ -261,6 +265,20 @@ TEST_F(CollectionsTest, APageIsBoundedByItsCountAndInBytes) {
     EXPECT_EQ(seen.size(), elements);
     EXPECT_EQ(largest, largest_page);
   }
+}
+
+TEST_F(CollectionsTest, ASmallHashIsPagedOnlyForWhatTheReplyHolds) {
+  object.set_cluster_version(version_with_whole_scans);
+  for (const char* const field : {"a1", "a2", "b1", "b2", "b3"})
+    call({"hset", "h", field, std::string(2'000'000, 'x')});
+  const auto page = [&](Strings options) {
+    options.insert(options.begin(), {"hscan", "h", "0", "count", "1"});
+    const auto reply = std::get<CommandReply::Array>(call(options).value);
+    return std::pair{brief(reply[0]) == "0", items_of(reply[1]).size()};
+  };
+  EXPECT_EQ(page({}), (std::pair{false, std::size_t{2}}));
+  EXPECT_EQ(page({"match", "a*"}), (std::pair{true, std::size_t{4}}));
+  EXPECT_EQ(page({"novalues"}), (std::pair{true, std::size_t{5}}));
 }
 
 // Goal: the hash is packed, small or paged as its one long value comes and goes.
