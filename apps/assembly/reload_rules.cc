@@ -355,10 +355,10 @@ class ReloadCheck {
       refuse(place + " switches to " + new_seal.name +
              (new_seal.name == old_seal.name ? " with other settings" : "") +
              ", which the running nodes do not accept yet. Changing a mechanism takes two " +
-             "reloads: first reload all nodes with " + list(old_seal, new_seal) + ", then switch");
+             "steps: first give all nodes " + list(old_seal, new_seal) + ", then switch");
     } else if (!route_accepts(next_, *now, old_seal)) {
       refuse(place + " drops " + old_seal.name + ", which the running nodes still use. First " +
-             "reload all nodes with " + list(new_seal, old_seal));
+             "give all nodes " + list(new_seal, old_seal));
     }
   }
 

@@ -244,8 +244,7 @@ void NodeHealth::log_leader_and_quorum(Watched& watched, Time now) {
   if (same) return;
   ++watched.leader_changes;
   environment_.log(LogLevel::Info, label_of(*watched.route) + environment_.name(leader.node) +
-                                       " is the leader (term id " + std::to_string(leader.term) +
-                                       ")");
+                                       " is the leader (term " + std::to_string(leader.term) + ")");
 }
 
 std::optional<Condition> NodeHealth::participation_fault(const InstanceRoute& route) const {

@@ -164,7 +164,8 @@ void ServiceHost::log_clock_changes(const ReplicaSupervisor& supervisor, Logged&
       clock.own_clock_agrees() ? ""
       : agreed ? "this node's wall clock disagrees with the majority, whose time is used instead"
                : "too few members are reachable and have wall clocks that agree, so the logged "
-                 "time advances by monotonic time";
+                 "time advances by monotonic time. That is normal without a quorum; if all nodes "
+                 "run, check NTP";
   if (std::exchange(logged.clock_complaint, complaint) != complaint) {
     if (complaint.empty()) {
       log_info(

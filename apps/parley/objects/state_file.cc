@@ -22,9 +22,10 @@ Status copy_export(const NextPart& next, std::uint64_t size, ExportOutput& out) 
     copied += part.size();
   }
   if (!out.status() || copied == size) return out.status();
-  return Error{
-      ErrorCode::Unavailable,
-      fmt::format("the export is incomplete: it ended after {} of {} bytes", copied, size)};
+  return Error{ErrorCode::Unavailable,
+               fmt::format("the export is incomplete: it ended after {} of {} bytes. Discard it, "
+                           "and export to a faster destination or under less load",
+                           copied, size)};
 }
 
 Status write_state_file(const StateFileHead& head, const NextPart& next, ExportOutput& out) {

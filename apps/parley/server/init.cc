@@ -94,7 +94,7 @@ void print_next_steps(const InitOptions& options, const StarterDeployment& plan)
              (directory / bundle_directory).string());
   if (plan.local) {
     fmt::print("The store has no password, because it listens only on loopback addresses.\n");
-    fmt::print("\nStart all nodes:\n\n  parley run {}\n", shell_word(file));
+    fmt::print("\nStart all nodes in one process:\n\n  parley run {}\n", shell_word(file));
   } else {
     if (options.starter.serves_etcd()) {
       fmt::print(
@@ -121,9 +121,10 @@ void print_next_steps(const InitOptions& options, const StarterDeployment& plan)
              first_write_command(options, plan));
   fmt::print("\nThe dashboard will be at http://{}:{}/dashboard\n", first.host, first.metrics_port);
   if (plan.nodes.size() > 1) {
-    fmt::print("\nKeep {} private and back it up. You need it to add nodes{}.\n",
-               (directory / starter_key_directory).string(),
-               options.starter.no_tls ? "" : " and to renew certificates");
+    fmt::print(
+        "\nKeep {} private and back it up. It has the keys of all nodes, and you operate the "
+        "cluster from it.\n",
+        directory.string());
   }
   if (plan.nodes.size() < 3) {
     fmt::print(stderr, "warning: with fewer than three nodes, the store stops if one fails\n");

@@ -136,11 +136,21 @@ std::vector<const NodeStatus*> listed_nodes(const ClusterStatus& status, const S
   return listed;
 }
 
+/// One call of a frontend on its object may carry many requests of clients.
+const char* load_heading(const ClusterStatus& status) {
+  bool has_frontend = false;
+  for (const NodeStatus& node : status.nodes) {
+    if (!node.addresses.redis.empty()) return "COMMANDS/S";
+    has_frontend = has_frontend || !node.addresses.frontends.empty();
+  }
+  return has_frontend ? "CALLS/S" : "COMMANDS/S";
+}
+
 std::string nodes_text(const ClusterStatus& status, const StatusView& view) {
-  TextTable table =
-      status_table({"NODE", "STATE", "ROLE", "LAG", "COMMANDS/S", "P99", "MEMORY", "DATA",
-                    "DISK FREE", "SYNC P99"},
-                   {"DATA", "SYNC P99", "P99", "MEMORY", "DISK FREE", "COMMANDS/S"}, view);
+  const char* const load = load_heading(status);
+  TextTable table = status_table(
+      {"NODE", "STATE", "ROLE", "LAG", load, "P99", "MEMORY", "DATA", "DISK FREE", "SYNC P99"},
+      {"DATA", "SYNC P99", "P99", "MEMORY", "DISK FREE", load}, view);
   std::string reasons;
   for (const NodeStatus* node : listed_nodes(status, view)) {
     table.rows.push_back(

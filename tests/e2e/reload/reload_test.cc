@@ -143,7 +143,7 @@ TEST_F(ReloadTest, ARefusedReloadChangesNothing) {
   const std::array<std::array<std::string, 3>, 4> cases{{
       {"[resp]", "[resp", "error"},
       {"store = \"journal\"", "store = \"memory\"", "store has changed, which needs a restart"},
-      {"[\"hmac_sha256\"]", "[\"ed25519\"]", "takes two reloads"},
+      {"[\"hmac_sha256\"]", "[\"ed25519\"]", "takes two steps"},
       {"[resp]", "[resp]\ntls_certificate_file = \"kv.toml\"\ntls_key_file = \"secret\"", "tls_"},
   }};
   std::ofstream{directory_ / "secret"} << "sesame\n";

@@ -118,7 +118,7 @@ TEST_P(RolloutTest, WithoutFaultsEveryNodeReloadsAndNoFrameIsRejected) {
 TEST_P(RolloutTest, AVersionThatANodeWouldRefuseIsRefused) {
   const auto made = simulator({version({"ed25519"}, 1, false)});
   ASSERT_FALSE(made.ok());
-  EXPECT_NE(made.error().message.find("takes two reloads"), std::string::npos);
+  EXPECT_NE(made.error().message.find("takes two steps"), std::string::npos);
 }
 
 INSTANTIATE_TEST_SUITE_P(Deployments, RolloutTest,

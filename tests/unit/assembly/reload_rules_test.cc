@@ -67,7 +67,7 @@ TEST_F(ReloadRulesTest, AnotherTransportNeedsARestart) {
 
 TEST_F(ReloadRulesTest, AMechanismMustBeAcceptedBeforeItSeals) {
   mechanisms(now_).insert(mechanisms(now_).begin(), variant(2));
-  EXPECT_THAT(refusal(), HasSubstr("takes two reloads"));
+  EXPECT_THAT(refusal(), HasSubstr("takes two steps"));
   mechanisms(was_).push_back(variant(2));
   EXPECT_EQ(refusal(), "");
 }
