@@ -102,6 +102,7 @@ class EtcdApiTest(EtcdStoreTest):
         self.store.wait_until_healthy()
         status = self.store.parley("status")
         self.assertRegex(status, rf"(?s)PORT etcd.*:{self.store.ports[2]} ")
+        self.assertIn("CALLS/S", status)
         self.assertNotIn("redis", status.lower())
         self.check_certificates()
         self.check_failover()
