@@ -37,7 +37,7 @@ optional_values=(--set 'zoneSpread=required,clientTlsSecret=tls,sourceVolume.con
   --set 'backupSecret=bucket,backupCaConfigMap=authority,serviceAccountName=backups'
   --set 'env[0].name=AWS_REGION,env[0].value=eu-west-1'
   --set 'proxy.enabled=true,proxy.image=registry/haproxy:2.6,proxy.nodeSelector.role=web'
-  --set 'resp.ordered_pipelines=false,resp.serve={kv}')
+  --set 'resp.ordered_pipelines=false,resp.serve={kv}' --set-string helperPodLabels.client=true)
 
 check_optional_values() {
   local text
@@ -119,6 +119,30 @@ check_proxy() {
     <(helm template big "$chart" "${every_value[@]}" --set proxy.enabled=true \
       --show-only templates/proxy.yaml | kubectl annotate --local -f - a=b -o json |
       jq -j '.. | .["haproxy.cfg"]? // empty')
+}
+
+# rendered_objects OPTION...: prints a release that has every kind of pod, as JSON objects.
+rendered_objects() {
+  helm template parley "$chart" --set schema=2,proxy.enabled=true "$@" |
+    kubectl annotate --local -f - a=b -o json | jq '.items[]? // .'
+}
+
+# A selector cannot be changed, and a change of the StatefulSet's pods would restart the nodes. The
+# labels must therefore reach the four helper pods, and nothing else.
+check_helper_labels() {
+  local name='helperPodLabels.app\.kubernetes\.io/name=parley'
+  local instance='helperPodLabels.app\.kubernetes\.io/instance=parley'
+  diff <(rendered_objects | jq -S '{client: "true", "app.kubernetes.io/instance": "parley"} as $new
+    | if .kind == "Pod" then .metadata.labels += $new
+      elif .kind | IN("Deployment", "Job", "DaemonSet") then .spec.template.metadata.labels += $new
+      else . end') \
+    <(rendered_objects --set-string "helperPodLabels.client=true,$instance" | jq -S .)
+  prints 4 grep -c '"client": "true"' <(rendered_objects --set-string helperPodLabels.client=true)
+  # The values of an earlier chart, which --reuse-values keeps, lack the key.
+  diff <(rendered_objects) <(rendered_objects --set helperPodLabels=null)
+  refuses 'count these pods as nodes' helm template parley "$chart" --set "$name,$instance"
+  refuses parley/proxies helm template parley "$chart" --set helperPodLabels.parley/proxies=parley
+  refuses helperPodLabels helm template parley "$chart" --set helperPodLabels.client=true
 }
 
 check_offline() {
@@ -217,6 +241,7 @@ check_service_monitor() {
 
 step "Helm accepts the chart and refuses wrong values; Parley accepts its TOML" check_offline
 step "optional values are rendered only when they are set" check_optional_values
+step "helperPodLabels reach every pod but the nodes, and no selector" check_helper_labels
 if ! available etcd kube-apiserver openssl; then
   skip "validation by the API server needs etcd, kube-apiserver and openssl"
   exit 0

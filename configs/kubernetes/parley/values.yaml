@@ -97,7 +97,11 @@ antiAffinity: required
 zoneSpread: none
 nodeSelector: {}
 tolerations: []
+# Annotations of the nodes' pods.
 podAnnotations: {}
+# Labels of all other pods: the one that --wait waits for, that of `helm test`, that of the founding
+# Job, and the proxies. Set those by which your NetworkPolicy admits a pod to the nodes.
+helperPodLabels: {}
 
 # HAProxy on every machine, behind the Service RELEASE-proxy. Unlike the Service RELEASE, it closes
 # the connections to a pod whose machine has died. It needs Kubernetes 1.26.

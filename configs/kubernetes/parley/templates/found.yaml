@@ -3,7 +3,7 @@
 #
 # Founds the store. It is not a hook, because with `--wait` Helm runs a post-install hook only when
 # the pods are ready, which they are not before the founding. A Job cannot be changed, so its name
-# has the revision. Its pod has none of the release's labels, so no Service selects it.
+# has the revision. Its pod lacks the nodes' labels, so no Service selects it.
 apiVersion: batch/v1
 kind: Job
 metadata:
@@ -14,7 +14,9 @@ metadata:
 spec:
   template:
     metadata:
-      labels: { parley/founds: {{ quote .Release.Name }} }
+      labels:
+        parley/founds: {{ quote .Release.Name }}
+        {{- with include "parley.helperPodLabels" . }}{{ nindent 8 . }}{{ end }}
     spec:
       {{- include "parley.pod" . | nindent 6 }}
       restartPolicy: Never

@@ -46,7 +46,7 @@ metadata:
 data:
   haproxy.cfg: | {{- $file | nindent 4 }}
 ---
-# Its pods have none of the release's labels, so the Services of the nodes do not select them.
+# Its pods lack the nodes' labels, so the Services of the nodes do not select them.
 apiVersion: apps/v1
 kind: DaemonSet
 metadata:
@@ -60,7 +60,9 @@ spec:
     matchLabels: { parley/proxies: {{ quote .Release.Name }} }
   template:
     metadata:
-      labels: { parley/proxies: {{ quote .Release.Name }} }
+      labels:
+        parley/proxies: {{ quote .Release.Name }}
+        {{- with include "parley.helperPodLabels" . }}{{ nindent 8 . }}{{ end }}
       annotations: { parley/checksum: {{ sha256sum $file | quote }} }
     spec:
       {{- include "parley.pod" (dict "Values" $placement) | nindent 6 }}

@@ -1,11 +1,14 @@
 # SPDX-License-Identifier: Apache-2.0
 #
-# Only `helm test` creates this pod. It has none of the release's labels, so no Service selects it.
+# Only `helm test` creates this pod. It lacks the nodes' labels, so no Service selects it.
 apiVersion: v1
 kind: Pod
 metadata:
   name: {{ .Release.Name }}-test
   namespace: {{ .Release.Namespace | quote }}
+  {{- with include "parley.helperPodLabels" . }}
+  labels: {{- nindent 4 . }}
+  {{- end }}
   annotations:
     helm.sh/hook: test
 spec:

@@ -3,7 +3,7 @@
 #
 # This pod is ready once the cluster has accepted the release's file, so `--wait` and `--atomic` fail
 # for a file that it refuses. A hook would also block a Helm command without `--wait`, and Helm does
-# not wait for an ordinary Job. The pod has none of the release's labels, so no Service selects it.
+# not wait for an ordinary Job. The pod lacks the nodes' labels, so no Service selects it.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -21,7 +21,9 @@ spec:
     matchLabels: { parley/waits-for: {{ quote .Release.Name }} }
   template:
     metadata:
-      labels: { parley/waits-for: {{ quote .Release.Name }} }
+      labels:
+        parley/waits-for: {{ quote .Release.Name }}
+        {{- with include "parley.helperPodLabels" . }}{{ nindent 8 . }}{{ end }}
     spec:
       {{- include "parley.pod" . | nindent 6 }}
       containers:
