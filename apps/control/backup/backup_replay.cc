@@ -4,6 +4,7 @@
 #include <algorithm>
 #include <array>
 #include <set>
+#include <tuple>
 
 namespace parley {
 namespace {
@@ -50,14 +51,17 @@ Error uncovered_time(std::span<const BackupSeries> all, std::uint64_t time_ms) {
 }
 
 /// The series and the base from which to restore a time. The series is null if none covers it.
+/// A later instance wins, because up to release 0.5.0 a replica that was cut off during a handover
+/// could claim times at which the successor had taken writes.
 std::pair<BackupSeries*, std::uint64_t> best_base_for(const BackupReplay& replay,
                                                       std::span<BackupSeries> all,
                                                       std::uint64_t time_ms) {
   std::pair<BackupSeries*, std::uint64_t> best;
-  std::pair<bool, std::uint64_t> best_rank;
+  std::tuple<bool, InstanceId, std::uint64_t> best_rank;
   for (BackupSeries& series : all) {
     for (const RestorePath& path : series.restore_paths()) {
-      const std::pair rank{replay.can_replay(series), series.bases.at(path.base).span.from_ms};
+      const std::tuple rank{replay.can_replay(series), series.origin.instance,
+                            series.bases.at(path.base).span.from_ms};
       if (!path.span.contains(time_ms) || rank < best_rank) continue;
       best = {&series, path.base};
       best_rank = rank;

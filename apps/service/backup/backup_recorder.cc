@@ -22,8 +22,7 @@ bool is_bookkeeping_method(ByteView method) {
   method = without_settings(method);
   constexpr std::size_t kind_size = 3;
   const Bytes announcement = announce_method({});
-  return decode_mark(method) || decode_handover_method(method) ||
-         equal(method, open_session_method()) ||
+  return decode_mark(method) || equal(method, open_session_method()) ||
          text_of(method).starts_with(text_of(announcement).substr(0, kind_size));
 }
 
@@ -61,7 +60,7 @@ void BackupRecorder::on_decide(std::uint64_t position, ByteView method) {
   if (!ended_because_.empty()) return;
   position_.methods = position;
   has_new_methods_ = true;
-  if (const std::optional<HandoverMethod> step = decode_handover_method(without_settings(method)))
+  if (const std::optional<HandoverMethod> step = decode_handover_method(method))
     may_have_moved_ = may_have_moved_ || step->step == HandoverStep::Release;
   const std::uint64_t time_ms = time_of(method);
   Writer out{tail_};

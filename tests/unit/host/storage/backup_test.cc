@@ -12,6 +12,7 @@
 #include "apps/host/backup/backup_time.h"
 #include "apps/host/os/durable_file.h"
 #include "apps/host/storage/local_files.h"
+#include "apps/service/handover/methods.h"
 
 namespace parley::backup_test {
 
@@ -204,6 +205,25 @@ TEST_F(BackupTest, ALateWriteWithoutATimestampKeepsNoAcknowledgedCommandOut) {
   poll(5'000, 5'000);
   EXPECT_EQ(restored(4'600), "refused");
   EXPECT_EQ(restored(4'701), "abcde");
+}
+
+// Goal: seed 5 of tests/sim/node/plan.toml with a handover, in which a replica of the old instance
+// was cut off. Its log has the commands that it refused, and the successor has the writes.
+TEST_F(BackupTest, CommandsAfterAHandoverDoNotProveThatATimeIsComplete) {
+  decide(2'000, 2'000, 'a');
+  recorder_->on_decide(++position_, encode_handover_method({.step = HandoverStep::Release,
+                                                            .successor = InstanceId{2}}));
+  decide(5'000, 5'000, 'b');
+  poll(6'000, 0);
+  EXPECT_THAT(covered(), ElementsAre(BackupSpan{1'000, 2'000}));
+}
+
+TEST_F(BackupTest, TheSuccessorDecidesATimeThatBothInstancesClaim) {
+  origin_.instance = InstanceId{2};
+  write_series(20'000, 'a', "r2");
+  origin_.instance = InstanceId{1};
+  write_series(20'100, 'x', "r3");
+  EXPECT_EQ(restored(20'900), "a");
 }
 
 TEST_F(BackupTest, ASeriesCoversNothingAfterItHasMissedAWrite) {
