@@ -947,7 +947,7 @@ class FoundingTest(HostsTest):
                 hosts.write(2)
                 hosts.start_waiting(*started)
                 refusal = hosts.found(place, status, "1s" if status == 69 else "60s")
-                self.assertRegex(refusal, f"nothing was changed, because .*{reason}")
+                self.assertRegex(refusal, f"was not founded, because .*{reason}")
                 self.assertEqual(hosts.having("cluster.founder"), [])
 
     def test_wrong_keys_found_nothing_until_they_are_corrected(self) -> None:

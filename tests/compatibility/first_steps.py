@@ -543,6 +543,7 @@ class FirstStepsTest(unittest.TestCase):
         shutil.copy(Path(PARLEY).parents[1] / "plugins/store/memory.so", self.folder)
         self.parley("simulate", "--seed", "1", "--faults", "none", "--trace", "run")
         trace = next(self.folder.glob("run.*")).name
+        (self.folder / "redis.password").write_text("secret\n")
         for command, file, status, right in (
             ("check", "parley.toml", 65, "config check parley.toml"),
             ("prove", "parley.toml", 65, "config check parley.toml"),
@@ -550,6 +551,7 @@ class FirstStepsTest(unittest.TestCase):
             ("fmt", "memory.so", 65, "plugins inspect memory.so"),
             ("tla", trace, 65, f"trace show {trace}"),
             ("config check", "my paxos.mommie", 78, "check 'my paxos.mommie'"),
+            ("plan", "redis.password", 78, "config check"),
             ("simulate", "cleanup.pf", 78, "check cleanup.pf"),
             ("start", "cleanup.pf", 74, "check cleanup.pf"),
             ("plugins inspect", "cleanup.pf", 78, "check cleanup.pf"),

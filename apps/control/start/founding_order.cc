@@ -2,6 +2,7 @@
 #include "apps/control/start/founding_order.h"
 
 #include <fmt/format.h>
+#include <fmt/ranges.h>
 
 #include "apps/assembly/numbering.h"
 #include "apps/control/records/record.h"
@@ -164,10 +165,15 @@ Status check_answers(const Tables& tables, const Answers& answers) {
     silent.erase(node);
   }
   if (silent.empty()) return {};
-  return Error{ErrorCode::Unavailable,
-               "there is no answer from " + names_of(deployment, silent) +
-                   ", and a silent host may hold an earlier store. Start every node, check that "
-                   "this machine can reach its `address`, and repeat the command"};
+  std::vector<std::string> addresses;
+  silent.for_each(
+      [&](PrincipalId node) { addresses.push_back(deployment.principals[node.value].address); });
+  return Error{
+      ErrorCode::Unavailable,
+      fmt::format("there is no answer from {}, and a silent host may hold an earlier store. "
+                  "Check that every node runs and that no firewall blocks {}, and repeat "
+                  "the command",
+                  names_of(deployment, silent), fmt::join(addresses, " or "))};
 }
 
 Status check_progress(const Tables& tables, const Answers& answers) {

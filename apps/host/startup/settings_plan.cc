@@ -210,7 +210,7 @@ void SettingsPlan::describe(revision::ChangePlan& plan) const {
     plan.edits.emplace_back(changes_password_ ? "the password changes"
                             : base_.contains(password_setting)
                                 ? "every node takes the cluster's password"
-                                : "every node takes the password of this host");
+                                : "the cluster records the password in `auth_file` for all nodes");
   }
   if (applied_) return warn_of_scopes(plan.warnings);
   plan.warnings.push_back(

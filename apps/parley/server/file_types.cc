@@ -23,6 +23,7 @@ constexpr unsigned properties = 1U << 3;
 constexpr unsigned plugin = 1U << 4;
 constexpr unsigned trace = 1U << 5;
 constexpr unsigned state = 1U << 6;
+constexpr unsigned other = 1U << 7;  ///< No argument takes these.
 constexpr unsigned sources = mommie | ado | properties;
 }  // namespace file_type
 
@@ -31,20 +32,25 @@ struct KnownFile {
   std::string_view magic;
   std::string_view extension;
   const char* name;
-  const char* command;  ///< The file's path follows it.
+  const char* command;  ///< The file's path replaces `{}`.
 };
 
 /// The rows with a magic come first, because the content says more than the name.
 constexpr KnownFile known_files[] = {
-    {file_type::plugin, "\177ELF", "", "a plugin or another binary", "plugins inspect"},
-    {file_type::trace, "PARLEYTR", "", "a trace", "trace show"},
-    {file_type::state, "PARLEYOB", "", "an export", "objects import OBJECT"},
-    {file_type::state, "REDIS0", "", "an RDB file", "objects import OBJECT"},
-    {file_type::state, "VALKEY0", "", "an RDB file", "objects import OBJECT"},
-    {file_type::deployment, "", ".toml", "a deployment file", "config check"},
-    {file_type::mommie, "", ".mommie", "a .mommie source", "check"},
-    {file_type::ado, "", ".ado", "an .ado source", "check"},
-    {file_type::properties, "", ".pf", "a .pf source", "check"},
+    {file_type::plugin, "\177ELF", "", "a plugin or another binary", "parley plugins inspect {}"},
+    {file_type::trace, "PARLEYTR", "", "a trace", "parley trace show {}"},
+    {file_type::state, "PARLEYOB", "", "an export", "parley objects import OBJECT {}"},
+    {file_type::state, "REDIS0", "", "an RDB file", "parley objects import OBJECT {}"},
+    {file_type::state, "VALKEY0", "", "an RDB file", "parley objects import OBJECT {}"},
+    {file_type::deployment, "", ".toml", "a deployment file", "parley config check {}"},
+    {file_type::mommie, "", ".mommie", "a .mommie source", "parley check {}"},
+    {file_type::ado, "", ".ado", "an .ado source", "parley check {}"},
+    {file_type::properties, "", ".pf", "a .pf source", "parley check {}"},
+    {file_type::other, "", ".tar", "an archive", "tar -tf {}"},
+    // A syntax error would print the secret that these files contain.
+    {file_type::other, "", ".password", "a password file", "parley config check"},
+    {file_type::other, "", ".secret", "a key", "parley keys show"},
+    {file_type::other, "", ".pem", "a key or a certificate", "parley keys show"},
 };
 
 /// A positional argument that names files to read.
@@ -111,10 +117,9 @@ std::optional<int> refuse_wrong_file_type(const CLI::App& parsed) {
     for (const std::string& path : option->results()) {
       const KnownFile* const found = known_type_of(path);
       if (found == nullptr || (found->type & wanted.types) != 0) continue;
-      return fail(
-          wanted.status,
-          printable(fmt::format("{}: expected {}, found {}; try `parley {} {}`", path,
-                                wanted.expected, found->name, found->command, shell_word(path))));
+      const std::string remedy = fmt::format(fmt::runtime(found->command), shell_word(path));
+      return fail(wanted.status, printable(fmt::format("{}: expected {}, found {}; try `{}`", path,
+                                                       wanted.expected, found->name, remedy)));
     }
   }
   return std::nullopt;

@@ -186,7 +186,7 @@ int found_cluster(const FoundOptions& options) {
   if (checked) checked = founder.order_own_node();
   if (!checked) {
     return fail(exit_code::of(checked.error().code),
-                "nothing was changed, because " + checked.error().message, options.json);
+                "the cluster was not founded, because " + checked.error().message, options.json);
   }
   const Result<PrincipalSet> unfounded = founder.order_all();
   if (!unfounded) {

@@ -113,7 +113,8 @@ TextRow node_cells(const ClusterStatus& status, const NodeStatus& node, const Sc
               report.serves_clients ? latest_count(report.load.commands_per_second) : "-",
               latest_latency(report.load.command_p99_us),
               rounded_bytes(report.memory_resident_bytes), rounded_bytes(report.data_bytes),
-              rounded_bytes(report.disk_free_bytes), latest_latency(report.load.sync_p99_us)});
+              report.disk_total_bytes > 0 ? rounded_bytes(report.disk_free_bytes) : "-",
+              latest_latency(report.load.sync_p99_us)});
   return row;
 }
 
