@@ -4,21 +4,26 @@
 
 Each node has its own folder, as on separate hosts, and each host's file has another `clients_max`.
 A cluster of 0.4.0 or later also runs C plugins that were built with that release's header, and a
-continuous backup, which is restored to times before, during and after the upgrade.
+continuous backup, which is restored to times before, during and after the upgrade. That backup goes
+to a bucket of MinIO. Release 0.4.0 has only directories, so its backup moves there once the cluster
+is upgraded. MinIO is that of the new build folder, unless the variable MINIO names another copy.
 """
 
 import argparse
+import contextlib
 import json
 import math
+import os
 import re
 import shutil
 import subprocess
 import sys
 import time
-from collections.abc import Callable
+from collections.abc import Callable, Iterator
 from datetime import datetime
 from pathlib import Path
 
+from s3_server import ACCESS_KEY, BUCKET, REGION, SECRET_KEY, Minio
 from servers import HOST, Servers, as_map, ask, running, wait_until
 from upgrade_load import CounterWriter, ListWriter, Writer
 
@@ -29,6 +34,24 @@ C_PLUGINS = {"authenticator": "pair_mac", "object": "hit_counter"}
 def release_of(build: Path) -> list[int]:
     words = subprocess.check_output([build / "bin/parley", "--version"], text=True).split()
     return [int(part) for part in words[1].split(".")]
+
+
+def has_extras(build: Path) -> bool:
+    """Whether a cluster of that release gets the C plugins and the backup."""
+    return release_of(build) >= [0, 4, 0]
+
+
+@contextlib.contextmanager
+def bucket_service(build: Path) -> Iterator[Minio]:
+    """Starts MinIO, and gives every later process its credentials, and no other service's."""
+    minio = Minio(Path(os.environ.get("MINIO", build / "current_servers/minio/bin/minio")))
+    for name in list(os.environ):
+        if name.startswith("AWS_") or name.lower().endswith("_proxy"):
+            del os.environ[name]
+    os.environ.update(AWS_ACCESS_KEY_ID=ACCESS_KEY, AWS_SECRET_ACCESS_KEY=SECRET_KEY,
+                      AWS_ENDPOINT_URL=f"http://{HOST}:{minio.ports[0]}", AWS_REGION=REGION)
+    with running(minio):
+        yield minio
 
 
 class MixedCluster(Servers):
@@ -43,7 +66,9 @@ class MixedCluster(Servers):
         self.has_oracle = backend != "multi_paxos"
         self.members = MEMBERS
         self.first_release = release_of(build)
-        self.has_extras = self.first_release >= [0, 4, 0]  # The C plugins and the backup.
+        self.has_extras = has_extras(build)
+        self.bucket = f"s3://{BUCKET}/{self.folder.name}"
+        self.backup = self.bucket if self.first_release >= [0, 5, 0] else f"{self.folder}/backup"
         if self.has_extras:
             self.build_c_plugins()
         (self.folder / "kv.toml").write_text(self.deployment(0))
@@ -103,7 +128,7 @@ authentication = [{{ from = "*", mechanisms = ["{mechanism}"] }}]
             text += f"backend = 'multi_paxos'\n{self.placement(MEMBERS)}"
         if self.has_extras:
             text += f"[plugins]\ndirectories = ['{self.folder}/my_plugins']\n"
-            text += f"[backup]\ndirectory = '{self.folder}/backup'\ninterval = '1s'\n"
+            text += f"[backup]\ndirectory = '{self.backup}'\ninterval = '1s'\n"
             text += "[[object]]\nname = 'hits'\ntype = 'hit_counter'\n"
             text += f"backend = 'multi_paxos'\n{self.placement(MEMBERS)}"
         # A compiled plugin, whose version differs between the releases.
@@ -182,8 +207,9 @@ authentication = [{{ from = "*", mechanisms = ["{mechanism}"] }}]
 class Upgrade:
     """One cluster under load. Each case is a method."""
 
-    def __init__(self, cluster: MixedCluster, old: Path, new: Path) -> None:
+    def __init__(self, cluster: MixedCluster, old: Path, new: Path, minio: Minio | None) -> None:
         self.cluster = cluster
+        self.minio = minio
         self.old = old
         self.new = new
         self.writes_per_step = 100
@@ -194,7 +220,7 @@ class Upgrade:
         if cluster.has_extras:
             self.writers_of["hits"] = [CounterWriter(cluster.ports[1])]
         self.writers = [writer for writers in self.writers_of.values() for writer in writers]
-        self.restore_points: list[tuple[str, float]] = []
+        self.restore_points: list[tuple[str, float, str]] = []  # Object, time and backup.
 
     def await_writes(self) -> None:
         for writer in self.writers:
@@ -202,12 +228,22 @@ class Upgrade:
 
     def note_restore_point(self) -> None:
         """Waits until the backup has all writes so far, and remembers a time that it covers."""
-        if not self.cluster.has_extras:
+        cluster = self.cluster
+        if self.minio is None:
             return
         wanted = time.time() + CounterWriter.LATENESS
         for name in self.writers_of:
-            wait_until(f"{name} is backed up", lambda: self.cluster.end_of_backup(name) > wanted)
-            self.restore_points.append((name, self.cluster.end_of_backup(name)))
+            wait_until(f"{name} is backed up", lambda: cluster.end_of_backup(name) > wanted)
+            self.restore_points.append((name, cluster.end_of_backup(name), cluster.backup))
+        if cluster.backup == cluster.bucket and not self.minio.keys(cluster.folder.name):
+            raise RuntimeError("the bucket has no file of the backup")
+
+    def move_backup_to_bucket(self) -> None:
+        self.note_restore_point()
+        self.cluster.backup = self.cluster.bucket
+        self.cluster.write_file(0)
+        self.expect_applied()
+        self.await_writes()
 
     def check_writes(self, name: str, moment: float, problem: str) -> None:
         # Only the hosts of a plugin's object take its calls.
@@ -217,9 +253,11 @@ class Upgrade:
                 raise RuntimeError(f"{name}: {problem}")
 
     def check_restores(self) -> None:
-        self.cluster.output_of("backup verify")
-        for name, moment in self.restore_points:
-            self.cluster.output_of("backup restore", name, "--to", f"@{moment:.3f}", "--replace")
+        for backup in {backup for _, _, backup in self.restore_points}:
+            self.cluster.output_of("backup verify", "--from", backup)
+        for name, moment, backup in self.restore_points:
+            options = ["--from", backup, "--to", f"@{moment:.3f}", "--replace"]
+            self.cluster.output_of("backup restore", name, *options)
             self.check_writes(name, moment, f"THE RESTORE TO @{moment:.3f} HAS OTHER WRITES")
 
     def replace(self, *steps: tuple[int, Path]) -> None:
@@ -284,6 +322,8 @@ class Upgrade:
         """The upgraded cluster must take a change, and keep its settings across it and restarts."""
         cluster = self.cluster
         self.expect_applied("--renew", "kv")
+        if cluster.has_extras and cluster.backup != cluster.bucket:
+            self.move_backup_to_bucket()
         self.replace((1, self.new))
         wait_until("the replicas are equal", cluster.has_equal_replicas)
         for writer in self.writers:
@@ -308,10 +348,10 @@ CASES: dict[str, Callable[[Upgrade], None]] = {
 }
 
 
-def upgrade(old: Path, new: Path, backend: str, case: str) -> bool:
+def upgrade(old: Path, new: Path, backend: str, case: str, minio: Minio | None) -> bool:
     cluster = MixedCluster(old, backend, 5 if case == "held_handover" else 3)
     with running(cluster):
-        run = Upgrade(cluster, old, new)
+        run = Upgrade(cluster, old, new, minio)
         try:
             run.await_writes()
             run.note_restore_point()
@@ -335,11 +375,13 @@ def main() -> int:
     parser.add_argument("--case", choices=CASES, action="append", help="default: all")
     parser.add_argument("--backend", action="append", help="default: multi_paxos and chain")
     arguments = parser.parse_args()
-    results = [
-        upgrade(arguments.old, arguments.new, backend, case)
-        for case in arguments.case or CASES
-        for backend in arguments.backend or ("multi_paxos", "chain")
-    ]
+    old, new = arguments.old, arguments.new
+    with bucket_service(new) if has_extras(old) else contextlib.nullcontext() as minio:
+        results = [
+            upgrade(old, new, backend, case, minio)
+            for case in arguments.case or CASES
+            for backend in arguments.backend or ("multi_paxos", "chain")
+        ]
     return 0 if all(results) else 1
 
 

@@ -2,13 +2,19 @@
 # SPDX-License-Identifier: Apache-2.0
 #
 # The part of chart.sh that operates a release as docs/operating/kubernetes.md describes. The real
-# controller manager makes the pods, and kubelet.py runs them. PARLEY_PREVIOUS_BUILD may name a
-# build of release 0.3.0, whose pods the test of the upgrade then begins with.
-readonly chart_with_hooks=5099df82
+# controller manager makes the pods, and kubelet.py runs them. The upgrades begin with the charts of
+# earlier releases. Their pods run the present programs, unless a variable such as
+# PARLEY_BUILD_0_5_0 names a build of that release.
+# shellcheck source=/dev/null
+source "${source_dir:?}/tests/scripts/release.sh"
+readonly earlier_charts=(0.3.0 0.4.0 0.5.0)
 
 start_controllers() {
-  local version
+  local version release images=()
   version=$(parley --version)
+  for release in "${earlier_charts[@]}"; do
+    images+=("parley:$release=$(release_build "$release" "${build:?}")")
+  done
   mkdir -p /run/netns
   mount -t tmpfs netns /run/netns
   ip link add pods up type bridge
@@ -19,7 +25,7 @@ start_controllers() {
     --controllers statefulset,daemonset,deployment,job,replicaset,garbagecollector,pvc-protection \
     >logs/kube-controller-manager 2>&1 &
   python3 -B "${source_dir:?}/tests/packaging/kubelet.py" "${work:?}" "${version/ /:}=${build:?}" \
-    "parley:previous=${PARLEY_PREVIOUS_BUILD:-$build}" "haproxy=$build" >logs/kubelet 2>&1 &
+    "${images[@]}" "haproxy=$build" >logs/kubelet 2>&1 &
   parley init cluster --schema 2 \
     --hosts "$(seq 0 6 | sed 's/.*/parley-&=parley-&/' | paste -s -d ,)"
   deliver
@@ -326,19 +332,23 @@ use_plain_manifests() {
   rm -r claims
 }
 
+# upgrade_earlier_chart RELEASE COMMIT
 upgrade_earlier_chart() {
-  git -C "$source_dir" archive "$chart_with_hooks:configs/kubernetes" parley | tar -x
-  helm install parley ./parley --wait --set image.tag=previous,apply.pod=1,keys.epoch=2
+  mkdir "$1"
+  git -C "$source_dir" archive "$2:configs/kubernetes" parley | tar -x -C "$1"
+  helm install parley "$1/parley" --wait --set apply.pod=1,keys.epoch=2
   eventually prints OK redis parley-0 SET greeting hello
-  refuses 'upgrade the chart first' upgrade --set image.tag=,replicas=5
-  refuses 'upgrade the chart first' upgrade --set image.tag=,schema=2
-  upgrade --set image.tag= --wait
+  [[ $1 != 0.3.0 ]] || refuses 'upgrade the chart first' upgrade --set replicas=5
+  refuses 'upgrade the chart first' upgrade --set schema=2
+  upgrade --set helperPodLabels.role=client --wait
+  prints pod/parley-wait kubectl get pods -l role=client -o name
   settles 3
   incarnations >incarnations.txt
-  scale 5
+  if [[ $1 == 0.3.0 ]]; then scale 5; fi
   upgrade --set schema=2,founding= --wait
-  prints cluster_enabled:0 redis parley-4 INFO cluster
-  prints hello redis parley-4 GET greeting
+  prints cluster_enabled:0 redis parley-2 INFO cluster
+  prints hello redis parley-2 GET greeting
+  uninstall
 }
 
 install_first_schema() {
@@ -371,9 +381,12 @@ step "pods that have all lost their volumes wait for the operator" lose_every_vo
 step "it uninstalls" uninstall
 step "under schema 1, the pods found the store" install_first_schema
 step "plain manifests install, shrink and grow" use_plain_manifests
-if git -C "$source_dir" cat-file -e "$chart_with_hooks"; then
-  step "a release of the chart with hooks upgrades" upgrade_earlier_chart
-else
-  skip "the upgrade needs the commit $chart_with_hooks"
-fi
+for release in "${earlier_charts[@]}"; do
+  commit=${release_commits[$release]:?}
+  if git -C "$source_dir" cat-file -e "$commit"; then
+    step "a release of the chart of $release upgrades" upgrade_earlier_chart "$release" "$commit"
+  else
+    skip "the upgrade from $release needs the commit $commit"
+  fi
+done
 cat writes

@@ -4,7 +4,7 @@
 # What each job of `./dev check-release` does. check_release.py chooses the jobs, and remembers
 # their results. Sourced by `dev`.
 
-declare -rA release_commits=([0.2.0]=e11019e1 [0.3.0]=5099df82 [0.4.0]=9cfddc7e)
+declare -rA release_commits=([0.2.0]=e11019e1 [0.3.0]=5099df82 [0.4.0]=9cfddc7e [0.5.0]=36a48179)
 
 # The tests in tests/packaging would skip themselves, which must not pass for a release check.
 require_namespaces() {
@@ -12,12 +12,12 @@ require_namespaces() {
     fail "the stages packages and distribution need root and Linux namespaces"
 }
 
-# release_build RELEASE: prints its build folder. A variable such as PARLEY_BUILD_0_4_0 names an
-# existing one, and PARLEY_PREVIOUS_BUILD, which the test of the chart reads too, one of 0.3.0.
+# release_build RELEASE [DEFAULT]: prints its build folder. A variable such as PARLEY_BUILD_0_4_0
+# names an existing one, and PARLEY_PREVIOUS_BUILD one of 0.3.0. The test of the chart calls it too.
 release_build() {
   local variable=PARLEY_BUILD_${1//./_}
   if [[ $1 == 0.3.0 && -z ${!variable:-} ]]; then variable=PARLEY_PREVIOUS_BUILD; fi
-  echo "${!variable:-build/releases/$1/build}"
+  echo "${!variable:-${2:-build/releases/$1/build}}"
 }
 
 build_release() {
@@ -63,11 +63,13 @@ prepare_upgrades() {
   correct_old_scripts
 }
 
-# Runs the pages that release 0.4.0 tested, in its order, since some use the files of earlier ones.
-run_manual_of_0_4_0() {
-  local old=$PWD/build/releases/0.4.0 pages
-  mapfile -t pages < <(cd "$old" && printf '%s\n' *.md {docs,docs/*,oracle}/*.md \
-    apps/examples/*/README.md | grep -v ^docs/codes/ | LC_ALL=C sort)
+# run_manual RELEASE: runs the pages that the release tested. They keep its order, since some pages
+# of 0.4.0 use the files of earlier ones.
+run_manual() {
+  local old=$PWD/build/releases/$1 pages
+  mapfile -t pages < <(cd "$old" && shopt -s nullglob &&
+    printf '%s\n' *.md {docs,docs/*,oracle,apps/kv}/*.md apps/examples/*/README.md |
+    grep -v ^docs/codes/ | LC_ALL=C sort)
   "$old/tests/e2e/run_documents.sh" "$old" "$PWD/build" "${pages[@]}"
 }
 
@@ -105,11 +107,11 @@ run_script_of_0_4_0() {
   /usr/bin/python3 -B "$script" "${arguments[@]}"
 }
 
-# upgrade_job documents | first_steps | changes | 0.4.0 manual | 0.4.0 scripts NAME | RELEASE CASE
+# upgrade_job documents | first_steps | changes | RELEASE manual | 0.4.0 scripts NAME | RELEASE CASE
 upgrade_job() {
   local old=$PWD/build/releases/0.3.0
   case $* in
-    '0.4.0 manual') run_manual_of_0_4_0 ;;
+    *' manual') run_manual "$1" ;;
     '0.4.0 scripts first_steps') run_first_steps 0.4.0 ;;
     '0.4.0 scripts '*) run_script_of_0_4_0 "$3" ;;
     documents)
