@@ -55,12 +55,23 @@ correct_old_scripts() {
   sed -i "/\"plugins\", \"new\"/s|prefix|Path(r\"$of_old\")|" "$of_0_4_0/plugin_upgrades.py"
 }
 
+# The same for the manual of 0.5.0. Its commands stay as they are.
+correct_old_manual() {
+  local docs=build/releases/0.5.0/docs
+  # Two messages were reworded.
+  sed -i 's/tls, not private, clock drift at most 200000ppm/tls, .../' "$docs/guide/compose.md"
+  sed -i 's/r1: limits of a full store: /r1: guaranteed size limits: /' "$docs/guide/log.md"
+  # The prover now finds the lemma that the tutorial lacks at first.
+  sed -i -e '59{/exit: 1/d}' -e '67,70c proved: OneLeader ...\n...' "$docs/tutorials/proof.md"
+}
+
 prepare_upgrades() {
   local release
   ensure_tools_of all
   build_whole_units parley parley_node every_plugin parley_torture
   for release in "${!release_commits[@]}"; do build_release "$release"; done
   correct_old_scripts
+  correct_old_manual
 }
 
 # run_manual RELEASE: runs the pages that the release tested. They keep its order, since some pages

@@ -204,12 +204,12 @@ int validate_plugins(const ValidationOptions& options) {
       write_report(reports, file, findings, cells);
     } else {
       print_tap(file, findings, number);
-      matrix::print_cells(cells, number);
       if (options.suite.cluster.empty() && file.facts && file.facts->kind == PARLEY_KIND_BACKEND) {
         fmt::print("# The cluster scenarios were not run; add `--cluster simulated`.\n");
       }
       if (!options.suite.scenarios.empty() && file.usable())
         fmt::print("# The conformance suite was not run; leave out `--scenario`.\n");
+      matrix::print_cells(cells, number);
     }
   }
   if (options.json) {

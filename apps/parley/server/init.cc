@@ -87,6 +87,21 @@ std::string first_write_command(const InitOptions& options, const StarterDeploym
   return etcdctl_command(addresses, {}) + " put greeting hello";
 }
 
+/// Under schema 1, the output begins as in earlier releases, because scripts may read it.
+void print_host_steps(const InitOptions& options, const StarterDeployment& plan) {
+  const std::filesystem::path directory{options.directory};
+  const std::string over_ssh = fmt::format(
+      "delivers the files, starts the nodes\nand founds the store:\n\n  parley apply {} --ssh "
+      "--found\n",
+      shell_word((directory / starter_file).string()));
+  const bool begins_with_ssh = options.starter.file_schema() > 1;
+  fmt::print("\nInstall the parley package on each host. ");
+  if (begins_with_ssh) fmt::print("This then {}\n", over_ssh);
+  fmt::print("{}, unpack and start:\n", begins_with_ssh ? "Or do that by hand. Copy" : "Then copy");
+  print_start_steps(directory, plan.nodes, starter_file);
+  if (!begins_with_ssh) fmt::print("\nInstead of those steps, this one command {}", over_ssh);
+}
+
 void print_next_steps(const InitOptions& options, const StarterDeployment& plan) {
   const std::filesystem::path directory{options.directory};
   const std::string file = (directory / starter_file).string();
@@ -104,12 +119,7 @@ void print_next_steps(const InitOptions& options, const StarterDeployment& plan)
           "  parley keys bundle {}\n",
           shell_word(file));
     }
-    fmt::print(
-        "\nInstall the parley package on each host. This then delivers the files, starts the "
-        "nodes\nand founds the store:\n\n  parley apply {} --ssh --found\n\n"
-        "Or do that by hand. Copy, unpack and start:\n",
-        shell_word(file));
-    print_start_steps(directory, plan.nodes, starter_file);
+    print_host_steps(options, plan);
   }
   const StarterNode& first = plan.nodes.front();
   const bool needs_founding = !plan.local && options.starter.file_schema() == 2;
