@@ -86,7 +86,7 @@ void review_bucket(Reading& reading, const BackupSettings& backup, SourceSpan pl
             "covers the times that you need");
   }
   if (!reading.options.check_secrets) return;
-  if (const Status found = check_s3_credentials(backup.instance_role); !found) {
+  if (const Status found = check_s3_credentials(backup); !found) {
     reading.diagnostics.warning(codes::secret_file, place, "directory: " + found.error().message)
         .suggest("give every node the credentials of the bucket; see docs/guide/backup-s3.md");
   }
@@ -105,6 +105,7 @@ void read_backup_directory(Reading& reading, TableReader& table, BackupSettings&
     expanded.value.text = backup.directory = *address;
     table.record("directory", &expanded);
     backup.literal_directory = reading.resolved(*address);
+    backup.credentials_file = reading.resolved(bucket_credentials_file);
     review_bucket(reading, backup, entry->value.span);
   } else {
     report_bucket_setting(reading, table, "directory", address.error());

@@ -8,9 +8,8 @@ namespace parley {
 
 BucketFiles::BucketFiles(const BackupSettings& settings, S3Retries retries)
     : address_(settings.directory),
-      client_(
-          std::make_shared<S3Client>(S3Location::find(address_, settings.endpoint, settings.region),
-                                     settings.instance_role, retries)) {}
+      client_(std::make_shared<S3Client>(
+          S3Location::find(address_, settings.endpoint, settings.region), settings, retries)) {}
 
 std::string BucketFiles::key_of(const std::string& path) {
   const std::size_t slash = path.find('/', s3_scheme.size());

@@ -23,9 +23,10 @@ class S3Client {
   static constexpr std::size_t parallel_max = 32;
 
   /// If `location` is an error, every request fails with it.
-  S3Client(Result<S3Location> location, bool instance_role, S3Retries retries)
+  S3Client(Result<S3Location> location, const BackupSettings& settings, S3Retries retries)
       : location_(std::move(location)),
-        role_(S3RoleSource::from_environment(instance_role)),
+        credentials_(S3CredentialSource::from_environment(settings.credentials_file)),
+        role_(S3RoleSource::from_environment(settings.instance_role)),
         retries_(retries) {}
 
   /// The failure of a reply names the bucket's URL and the cause, and contains no secret.
@@ -51,7 +52,7 @@ class S3Client {
   bool back_off(int failures, const std::string& cause);
 
   Result<S3Location> location_;
-  S3CredentialSource credentials_ = S3CredentialSource::from_environment();
+  S3CredentialSource credentials_;
   S3Role role_;
   S3Retries retries_;
   S3Transport transport_;

@@ -33,6 +33,20 @@ S3Credentials read_credentials_profile(std::istream& in, const std::string& prof
   return found;
 }
 
+Result<S3Credentials> credentials_in_file(const std::string& file, const std::string& profile) {
+  const Result<std::string> text = read_credentials_file(file);
+  if (!text) {
+    return Error{text.error().code,
+                 "no credentials: AWS_ACCESS_KEY_ID is not set, and " + text.error().message};
+  }
+  std::istringstream in{*text};
+  const S3Credentials found = read_credentials_profile(in, profile);
+  Result<S3Credentials> checked =
+      checked_credentials(found, fmt::format("the profile [{}] of {}", profile, file));
+  if (!found.access_key.empty() || !found.secret_key.empty()) return checked;
+  return Error{ErrorCode::Io, checked.error().message};
+}
+
 }  // namespace
 
 std::string without_outer_spaces(std::string_view text) {
@@ -83,13 +97,16 @@ Result<std::string> read_credentials_file(const std::string& file) {
   return text;
 }
 
-S3CredentialSource S3CredentialSource::from_environment() {
+S3CredentialSource S3CredentialSource::from_environment(std::string fallback) {
   S3CredentialSource source{
       {first_variable({"AWS_ACCESS_KEY_ID"}), first_variable({"AWS_SECRET_ACCESS_KEY"}),
        first_variable({"AWS_SESSION_TOKEN"})},
       first_variable({"AWS_SHARED_CREDENTIALS_FILE"}),
       first_variable({"AWS_PROFILE"})};
-  if (source.file.empty()) source.file = first_variable({"HOME"}) + "/.aws/credentials";
+  if (source.file.empty()) {
+    source.file = first_variable({"HOME"}) + "/.aws/credentials";
+    source.fallback_file = std::move(fallback);
+  }
   if (source.profile.empty()) source.profile = "default";
   return source;
 }
@@ -97,17 +114,11 @@ S3CredentialSource S3CredentialSource::from_environment() {
 Result<S3Credentials> S3CredentialSource::read() const {
   if (!variables.access_key.empty() || !variables.secret_key.empty())
     return checked_credentials(variables, "AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY");
-  const Result<std::string> text = read_credentials_file(file);
-  if (!text) {
-    return Error{text.error().code,
-                 "no credentials: AWS_ACCESS_KEY_ID is not set, and " + text.error().message};
-  }
-  std::istringstream in{*text};
-  const S3Credentials found = read_credentials_profile(in, profile);
-  Result<S3Credentials> checked =
-      checked_credentials(found, fmt::format("the profile [{}] of {}", profile, file));
-  if (!found.access_key.empty() || !found.secret_key.empty()) return checked;
-  return Error{ErrorCode::Io, checked.error().message};
+  Result<S3Credentials> found = credentials_in_file(file, profile);
+  if (std::error_code ignored;
+      are_credentials_unset(found) && std::filesystem::exists(fallback_file, ignored))
+    return credentials_in_file(fallback_file, profile);
+  return found;
 }
 
 }  // namespace parley

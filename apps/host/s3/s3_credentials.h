@@ -29,11 +29,13 @@ struct S3Credentials {
 Result<S3Credentials> checked_credentials(S3Credentials found, const std::string& source);
 
 struct S3CredentialSource {
-  static S3CredentialSource from_environment();
+  /// `fallback` is read if no variable names a file, and the user's own file has no key.
+  static S3CredentialSource from_environment(std::string fallback);
 
   S3Credentials variables{};
   std::string file{};
   std::string profile{};
+  std::string fallback_file{};
 
   /// Reads the file on each call, so that renewed credentials need no restart.
   Result<S3Credentials> read() const;

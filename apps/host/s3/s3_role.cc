@@ -207,10 +207,11 @@ void S3Role::renew_soon() {
   renews_at_ = std::min(renews_at_, asked_at_ + role_refusal_pause_seconds);
 }
 
-Status check_s3_credentials(bool instance_role) {
-  const Result<S3Credentials> found = S3CredentialSource::from_environment().read();
-  if (found ||
-      (are_credentials_unset(found) && S3RoleSource::from_environment(instance_role).is_set()))
+Status check_s3_credentials(const BackupSettings& settings) {
+  const Result<S3Credentials> found =
+      S3CredentialSource::from_environment(settings.credentials_file).read();
+  if (found || (are_credentials_unset(found) &&
+                S3RoleSource::from_environment(settings.instance_role).is_set()))
     return {};
   return found.error();
 }

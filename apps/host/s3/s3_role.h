@@ -9,6 +9,7 @@
 
 #include "apps/host/s3/s3_credentials.h"
 #include "apps/host/s3/s3_transport.h"
+#include "apps/service/backup/backup_settings.h"
 
 namespace parley {
 
@@ -54,6 +55,6 @@ class S3Role {
 };
 
 /// Whether this process has any source of credentials. It sends no request.
-Status check_s3_credentials(bool instance_role);
+Status check_s3_credentials(const BackupSettings& settings);
 
 }  // namespace parley

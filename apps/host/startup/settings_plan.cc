@@ -243,7 +243,7 @@ revision::ApplyRequest without_own_directories(revision::ApplyRequest request,
 
 void warn_of_missing_credentials(const Deployment& deployment, std::vector<std::string>& warnings) {
   if (deployment.backup == nullptr || !deployment.backup->directory.starts_with(s3_scheme)) return;
-  if (const Status found = check_s3_credentials(deployment.backup->instance_role); !found) {
+  if (const Status found = check_s3_credentials(*deployment.backup); !found) {
     warnings.push_back("this node cannot back up to the bucket: " + found.error().message +
                        "; see docs/guide/backup-s3.md");
   }

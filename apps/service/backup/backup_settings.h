@@ -10,6 +10,8 @@
 
 namespace parley {
 
+inline constexpr const char* bucket_credentials_file = "s3.credentials";
+
 struct BackupSettings {
   std::string directory{};  ///< A path, or s3://BUCKET/PREFIX.
   Duration interval{};
@@ -23,6 +25,8 @@ struct BackupSettings {
   bool instance_role = false;
   /// The local folder in which a release without buckets would have kept this backup.
   std::string literal_directory{};
+  /// The path of bucket_credentials_file beside the deployment file. It need not exist.
+  std::string credentials_file{};
 
   friend bool operator==(const BackupSettings&, const BackupSettings&) = default;
 };

@@ -96,6 +96,9 @@ TEST(S3CredentialsTest, VariablesPrecedeTheProfileAndAreNeverMixedWithIt) {
   };
   EXPECT_EQ(found({}, "backup"), "second|hush=|");
   EXPECT_EQ(found({"a", "b", "c"}, "backup"), "a|b|c");
+  EXPECT_EQ((S3CredentialSource{{}, file + ".absent", "backup", file}.read()->access_key),
+            "second");
+  EXPECT_EQ((S3CredentialSource{{}, file, "backup", "/dev/null"}.read()->access_key), "second");
   EXPECT_THAT(found({"a"}, "backup"), HasSubstr("no secret key"));
   EXPECT_THAT(found({"a", "b", "c\r\nd"}, "backup"), HasSubstr("special character"));
   EXPECT_THAT(found({}, "default"), HasSubstr("no secret key"));
