@@ -159,8 +159,54 @@ class SshTest(unittest.TestCase):
         self.check_names_stay_text()
         self.check_other_folders_are_refused()
         self.check_base_comment_advances()
+        self.check_new_host_is_not_left_out()
         self.check_host_that_is_down()
         self.assert_only_own_keys_were_sent()
+
+    def test_a_damaged_file_reaches_no_host_and_a_good_one_reaches_stopped_nodes(self) -> None:
+        for name in "certificate", "key":
+            shutil.copy(self.folder / f"keys/r1/tls/{name}.pem", self.folder)
+        self.edit("[resp]", '[resp]\ntls_certificate_file = "certificate.pem"\n'
+                            'tls_key_file = "key.pem"\nauth_file = "redis.password"')
+        (self.folder / "redis.password").touch(mode=0o600)
+        (self.folder / "redis.password").write_text("secret\n")
+        self.parley("apply", "--ssh", "--found")
+        for name, content, cause in (
+            ("certificate.pem", b"garbage", "certificate.pem"),
+            ("key.pem", (self.folder / "keys/r2/tls/key.pem").read_bytes(), "found another key"),
+            ("redis.password", b"", "expected a password"),
+        ):
+            good = (self.folder / name).read_bytes()
+            (self.folder / name).write_bytes(content)
+            self.changes_nothing(cause, "apply")
+            (self.folder / name).write_bytes(good)
+        intact = self.on_hosts()
+        for number, host in enumerate(HOSTS, 1):
+            self.kill(self.hosts / f"{host}.state/r{number}.pid")
+            (self.hosts / host / "certificate.pem").write_text("garbage")
+        self.changes_nothing("nothing was changed", "plan", status=69)
+        self.assertIn("the file was not applied", self.parley("apply", "--ssh", status=69))
+        self.assertEqual(self.on_hosts(), intact)
+
+    def test_the_folder_needs_no_file_outside_it_and_delivers_the_bucket_credentials(self) -> None:
+        self.edit("[resp]", '[resp]\ntls_certificate_file = "/absent/certificate.pem"\n'
+                            'tls_key_file = "/absent/key.pem"')
+        self.file.write_text(f"""{self.file.read_text()}
+[tls]
+ca_file = "/absent/ca.pem"
+certificate_file = "/absent/{{node}}.pem"
+key_file = "/absent/{{node}}-key.pem"
+[backup]
+directory = "s3://bucket/parley"
+endpoint = "http://127.0.0.1:{self.servers.reserve_port()}"
+nodes = ["r1", "r2"]
+""")
+        (self.folder / "s3.credentials").write_text("[default]\n")
+        self.assertIn("parley@r1", self.attempt("apply", "--ssh", "--found").stderr)
+        self.assertIn("/absent/", (self.hosts / f"{HOSTS[0]}.state/r1.log").read_text())
+        self.assertEqual(["s3.credentials" in files for _, files in sorted(self.on_hosts().items())],
+                         [True, True, False])
+        self.assertEqual((self.hosts / HOSTS[0] / "s3.credentials").stat().st_mode & 0o777, 0o600)
 
     def check_names_stay_text(self) -> None:
         source = f"{ODD}/counter.ado"
@@ -184,6 +230,7 @@ store = "journal"
         self.changes_nothing("--delete hits", "apply")
         self.parley("apply", "--ssh", "--delete", "hits")
         self.changes_nothing(ODD, "objects", "export", ODD, "unused")
+        self.assertFalse((self.folder / "unused").exists())
         for ending, start in (".state", b"PARLEYOB"), (".rdb", b"REDIS"):
             printed = self.parley("objects", "export", "--ssh", "kv", ODD + ending)
             self.assertTrue(printed.startswith(f"{ODD}{ending}: object kv"), printed)
@@ -222,6 +269,12 @@ store = "journal"
         self.changes_nothing("revision 5", "apply")
         self.edit("# parley: base revision 4\n", "")
 
+    def check_new_host_is_not_left_out(self) -> None:
+        text = self.file.read_text()
+        self.parley("grow", "--hosts", "127.0.0.4")
+        self.changes_nothing("r4 is new", "apply", "--without", "r4")
+        self.file.write_text(text)
+
     def check_host_that_is_down(self) -> None:
         self.kill(self.hosts / f"{HOSTS[0]}.state/r1.pid")
         shutil.rmtree(self.hosts / HOSTS[0])
@@ -229,7 +282,8 @@ store = "journal"
         wait_until("r1 is missed", lambda: self.attempt("status", "--ssh").returncode == 1)
         self.parley("apply", "--ssh", "--without", "r1")
         (self.hosts / HOSTS[0]).mkdir()
-        self.assertIn(f"{HOSTS[0]}: started r1", self.parley("apply", "--ssh"))
+        self.assertRegex(self.parley("apply", "--ssh"),
+                         f"(?s){HOSTS[0]}: started r1.*r1 started without data")
         self.wait_until_healthy()
         self.assertEqual(ask(self.port, "CONFIG GET maxclients"), ["maxclients", "91"])
         self.assertEqual(ask(self.port, "GET greeting"), "hello")

@@ -17,12 +17,12 @@ Error port_error(const NodePort& port, const std::string& message) {
   return {ErrorCode::Configuration, port.title() + ' ' + message};
 }
 
-Result<TlsIdentity> read_port_identity(const Tables& tables, const NodePort& port) {
+Result<TlsIdentity> read_port_identity(const Catalogue& catalogue, const NodePort& port) {
   constexpr std::size_t authorities_size_max = std::size_t{4} << 20;
   TlsIdentity::PortOptions options;
   if (port.type == PortType::Plugin) {
     const auto* const factory =
-        tables.catalogue->factory<FrontendFactory>(PARLEY_KIND_FRONTEND, port.entry->plugin.name);
+        catalogue.factory<FrontendFactory>(PARLEY_KIND_FRONTEND, port.entry->plugin.name);
     if (factory != nullptr) options.protocols = factory->tls_protocols();
   }
   std::string authorities;
@@ -46,7 +46,7 @@ Result<SecretsByPort> read_port_certificates(const Tables& tables, PrincipalId n
   for (const NodePort& port : ports_of_node(tables.deployment, node)) {
     PortSecrets& read = secrets[port.name];
     if (port.tls.certificate.empty()) continue;
-    Result<TlsIdentity> identity = read_port_identity(tables, port);
+    Result<TlsIdentity> identity = read_port_identity(*tables.catalogue, port);
     if (!identity) return port_error(port, identity.error().message);
     read.tls = std::make_shared<const TlsIdentity>(std::move(*identity));
   }
@@ -69,6 +69,25 @@ Result<SecretsByPort> read_port_secrets(const Tables& tables, PrincipalId node) 
     secrets->at(port.name).password = Password{std::move(*own)};
   }
   return secrets;
+}
+
+Status check_port_files(const Deployment& deployment, const Catalogue& catalogue, PrincipalId node,
+                        const std::function<bool(const std::string&)>& is_here) {
+  for (const NodePort& port : ports_of_node(deployment, node)) {
+    const std::string& password =
+        port.type == PortType::Redis ? resp_of(deployment).auth_file : port.entry->auth_file;
+    if (!password.empty() && is_here(password)) {
+      if (const auto read = read_password_file(password, "auth_file"); !read)
+        return port_error(port, read.error().message);
+    }
+    const auto& tls = port.tls;
+    if (tls.certificate.empty() || !is_here(tls.certificate) || !is_here(tls.key) ||
+        (!tls.client_ca.empty() && !is_here(tls.client_ca)))
+      continue;
+    if (const auto read = read_port_identity(catalogue, port); !read)
+      return port_error(port, read.error().message);
+  }
+  return {};
 }
 
 Status check_certificate_dates(const Deployment& deployment, PrincipalId node,

@@ -4,6 +4,7 @@
 // it changes nothing, so a reload does it on the host's thread and can still be refused.
 #pragma once
 
+#include <functional>
 #include <map>
 
 #include "apps/host/tls/tls_channel.h"
@@ -22,6 +23,10 @@ using SecretsByPort = std::map<std::string, PortSecrets>;
 Result<SecretsByPort> read_port_secrets(const Tables& tables, PrincipalId node);
 /// The same without the passwords.
 Result<SecretsByPort> read_port_certificates(const Tables& tables, PrincipalId node);
+
+/// Fails if the node could not start with its files. It reads only those that `is_here` accepts.
+Status check_port_files(const Deployment& deployment, const Catalogue& catalogue, PrincipalId node,
+                        const std::function<bool(const std::string&)>& is_here);
 
 /// Fails if clients would refuse a certificate because of its dates. Whether they need the other
 /// certificates of a bundle depends on the CAs that they trust, so those get a warning.

@@ -88,14 +88,15 @@ class Bundle {
 }  // namespace
 
 Status check_bundled_keys(const Deployment& deployment, const Catalogue& catalogue,
-                          PrincipalId node) {
+                          PrincipalId node, bool with_certificate) {
   for (const ListedKey& key : list_keys(deployment, catalogue, node)) {
-    if (key.problem.empty()) continue;
+    if (key.problem.empty() || (key.mechanism == "tls" && !with_certificate)) continue;
     if (key.problem != "missing") return Error{ErrorCode::Configuration, key.problem};
     return Error{ErrorCode::Configuration,
                  key.file.string() + " is missing; run `parley keys gen " +
                      deployment_file_word(deployment) + "` where the other keys were made"};
   }
+  if (!with_certificate) return {};
   const Result<LinkTls> tls = load_link_tls(deployment, node);
   return tls ? Status{} : tls.error();
 }

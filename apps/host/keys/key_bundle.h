@@ -20,7 +20,7 @@ namespace parley {
 
 /// A bundle with a missing or unusable key would fail only on the node's machine.
 Status check_bundled_keys(const Deployment& deployment, const Catalogue& catalogue,
-                          PrincipalId node);
+                          PrincipalId node, bool with_certificate = true);
 
 /// By their paths in the archive. A folder sorts before its content.
 using BundleEntries = std::map<std::filesystem::path, TarEntry>;

@@ -101,7 +101,7 @@ Result<std::vector<CheckedHost>> check_hosts(std::vector<ClusterHost> hosts, boo
   unfit.message.insert(0, "nothing was changed, because of these hosts:");
   const auto has_data = [](const CheckedHost& host) { return host.has_data(); };
   if (!skipping.empty() && std::ranges::any_of(checked, has_data))
-    unfit.message += "\nTo leave out a host that is down, add" + skipping;
+    unfit.message += "\nTo leave out a host that has run before and is down, add" + skipping;
   return unfit;
 }
 

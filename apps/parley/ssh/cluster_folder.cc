@@ -5,8 +5,10 @@
 
 #include <algorithm>
 
+#include "apps/control/revision/electorate.h"
 #include "apps/host/deployment/address.h"
 #include "apps/host/deployment/text_file.h"
+#include "apps/host/frontend/port_secrets.h"
 #include "apps/host/keys/certificate_files.h"
 #include "apps/host/keys/key_bundle.h"
 #include "apps/host/keys/key_plan.h"
@@ -17,6 +19,7 @@
 #include "apps/parley/server/host_file.h"
 #include "apps/parley/server/local_store.h"
 #include "apps/parley/ssh/host_folder.h"
+#include "apps/service/backup/backup_settings.h"
 
 namespace parley::ssh {
 namespace {
@@ -103,9 +106,13 @@ Status add_plugins_below(const fs::path& directory, const fs::path& folder, Host
   return error ? Error{ErrorCode::Io, directory.string() + ": " + error.message()} : Status{};
 }
 
-Status add_bundle_of(const OpenedDeployment& opened, const fs::path& file, PrincipalId node,
-                     ClusterHost& host) {
-  if (Status usable = check_bundled_keys(opened.deployment, *opened.catalogue, node); !usable)
+Status add_bundle_of(const OpenedDeployment& opened, const fs::path& file, const fs::path& folder,
+                     PrincipalId node, ClusterHost& host) {
+  const bool delivers_certificate =
+      path_below(folder, certificate_paths(opened.deployment, node).key).has_value();
+  if (Status usable =
+          check_bundled_keys(opened.deployment, *opened.catalogue, node, delivers_certificate);
+      !usable)
     return usable;
   Result<BundleEntries> entries = key_bundle_entries(opened.deployment, file, node);
   if (!entries) return entries.error();
@@ -117,6 +124,33 @@ Status add_bundle_of(const OpenedDeployment& opened, const fs::path& file, Princ
     if (path_below(keys, file.parent_path() / path) &&
         (path.extension() == ".secret" || path.extension() == ".public"))
       host.keys.insert(path);
+  }
+  return {};
+}
+
+/// A bundle lacks this file, because the chart takes the credentials from a Secret of their own.
+Status add_bucket_credentials(const Deployment& deployment, ClusterHost& host) {
+  const BackupSettings* const backup = deployment.backup.get();
+  if (std::error_code ignored; backup == nullptr || !fs::exists(backup->credentials_file, ignored))
+    return {};
+  const auto is_on_host = [&](const std::string& node) { return host.has_node(node); };
+  if (!backup->nodes.empty() && std::ranges::none_of(backup->nodes, is_on_host)) return {};
+  Result<std::string> content = read_whole_file(backup->credentials_file);
+  if (!content) return content.error();
+  host.support[bucket_credentials_file] = {
+      .mode = 0600, .owner = "parley", .content = std::move(*content)};
+  return {};
+}
+
+/// A damaged certificate would replace the good one on every host, and no node could start again.
+Status check_files_of_ports(const OpenedDeployment& opened, const fs::path& folder) {
+  const auto is_here = [&](const std::string& path) {
+    return path_below(folder, path).has_value();
+  };
+  for (const PrincipalId node : revision::present_nodes(opened.deployment).members()) {
+    if (Status usable = check_port_files(opened.deployment, *opened.catalogue, node, is_here);
+        !usable)
+      return usable;
   }
   return {};
 }
@@ -158,6 +192,7 @@ Result<std::vector<ClusterHost>> hosts_with_files(const OpenedDeployment& opened
   const fs::path folder = fs::absolute(file, ignored).parent_path();
   Result<std::vector<ClusterHost>> hosts = hosts_of(deployment, file, document.text);
   if (!hosts) return hosts;
+  if (Status usable = check_files_of_ports(opened, folder); !usable) return usable.error();
   HostFiles sources;
   for (const auto& [name, source] : document.sources) {
     if (name.starts_with('/')) continue;  // It is also there under its relative path.
@@ -176,8 +211,10 @@ Result<std::vector<ClusterHost>> hosts_with_files(const OpenedDeployment& opened
     host.support = plugins;
     for (PrincipalId id{0}; id.value < deployment.principals.size(); ++id.value) {
       if (!host.has_node(deployment.principals[id.value].name)) continue;
-      if (Status added = add_bundle_of(opened, file, id, host); !added) return added.error();
+      if (Status added = add_bundle_of(opened, file, folder, id, host); !added)
+        return added.error();
     }
+    if (Status added = add_bucket_credentials(deployment, host); !added) return added.error();
     if (Status own = check_only_own_keys(deployment, folder, host); !own) return own.error();
   }
   return hosts;
@@ -215,6 +252,7 @@ std::variant<std::vector<ClusterHost>, int> read_hosts_and_files(const fs::path&
   revision::DocumentFiles document{text ? *text : ""};
   std::string problems;  // This drops the warnings, which the command on the host prints.
   OpenOptions options{.json = json, .problems = json ? nullptr : &problems};
+  options.check_secrets = false;  // Those outside the folder may exist only on the hosts.
   options.text = text ? &*text : nullptr;
   options.read_source = document.recorder(file);
   const auto opening = open_deployment(file, options);

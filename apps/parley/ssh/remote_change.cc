@@ -19,8 +19,11 @@ namespace {
 
 class ClusterChange {
  public:
-  ClusterChange(const RemoteChange& change, std::vector<CheckedHost> hosts)
-      : change_(change), command_(change.command), hosts_(std::move(hosts)) {}
+  ClusterChange(const RemoteChange& change, std::vector<CheckedHost> hosts, Words left_out)
+      : change_(change),
+        command_(change.command),
+        hosts_(std::move(hosts)),
+        left_out_(std::move(left_out)) {}
 
   Result<int> found() {
     const Words founded = all_nodes_with(&NodeFacts::knows_cluster);
@@ -45,8 +48,9 @@ class ClusterChange {
 
   Result<int> change() {
     const Result<CheckedHost*> chosen = choose_host();
-    if (!chosen) return chosen.error();
+    if (!chosen) return give_up_without_node(chosen.error());
     CheckedHost& host = **chosen;
+    if (Status known = check_left_out_nodes(host); !known) return known.error();
     if (Status excused = excuse_replaced_nodes(host); !excused) return excused.error();
     return change_.applies ? apply(host) : plan(host);
   }
@@ -73,12 +77,48 @@ class ClusterChange {
   Result<int> apply(CheckedHost& asked) {
     if (Status ready = prepare_hosts(); !ready) return ready.error();
     Result<int> code = propose(asked);
+    if (code && *code != exit_code::ok && has_delivered_)
+      fmt::print(stderr, "note: the files that were delivered above stay on the hosts\n");
     if (!code || *code != exit_code::ok) return code;
     if (Status started = start_empty_nodes(true); !started) return started.error();
     for (CheckedHost& host : hosts_) {
       if (Status sent = deliver(host, host.lacking()); !sent) return sent.error();
     }
+    if (!replaced_.empty()) {
+      fmt::print(stderr,
+                 "note: {} started without data. `parley status --ssh` shows whether the "
+                 "other nodes can restore it, and what to do if they cannot\n",
+                 fmt::join(replaced_, ", "));
+    }
     return code;
+  }
+
+  /// The nodes may be down for lack of a good certificate or plugin, so they get those anyway.
+  Error give_up_without_node(Error cause) {
+    for (CheckedHost& host : hosts_) {
+      if (!change_.applies || !host.has_data()) continue;
+      if (Status sent = deliver(host, host.lacking(host.support)); !sent) return sent.error();
+    }
+    cause.message.insert(
+        0, has_delivered_ ? "the file was not applied, because " : "nothing was changed, because ");
+    return cause;
+  }
+
+  /// A new node that never starts would count as a failed member.
+  Status check_left_out_nodes(CheckedHost& asked) {
+    if (left_out_.empty()) return {};
+    const auto view = asked.ssh.ask<ClusterView>("cluster", asked.document);
+    if (!view) return view.error();
+    for (const std::string& node : left_out_) {
+      if (view->answers.contains(node)) continue;
+      return Error{
+          ErrorCode::Configuration,
+          fmt::format(
+              "nothing was changed, because {} is new, and the cluster would tolerate fewer "
+              "failures until it runs. Make its host reachable, or remove the node from the file",
+              node)};
+    }
+    return {};
   }
 
   /// A host whose nodes run keeps its deployment file until the cluster has taken the new one.
@@ -110,6 +150,7 @@ class ClusterChange {
     if (files.empty()) return {};
     if (const auto done = host.ssh.ask<Nothing>("install", files); !done)
       return unfinished(done.error());
+    has_delivered_ = true;
     for (const auto& [path, file] : files)
       host.survey.digests[path] = digest_of_content(file.content);
     if (const std::string names = describe_files(files, host.nodes); !names.empty())
@@ -157,15 +198,15 @@ class ClusterChange {
     CheckedHost& best = *std::ranges::max_element(hosts_, {}, rank);
     if (!best.nodes_with(&NodeFacts::answers).empty()) return &best;
     if (!all_nodes_with(&NodeFacts::has_data).empty()) {
-      return Error{ErrorCode::Unavailable,
-                   fmt::format("nothing was changed, because {} running. Start a node on its host "
-                               "with `systemctl start parley@NODE`",
-                               best.has_node(command_.node) ? command_.node + " is not"
-                                                            : "no node that has data is")};
+      return Error{
+          ErrorCode::Unavailable,
+          fmt::format("{} running. Start a node on its host with `systemctl start parley@NODE`",
+                      best.has_node(command_.node) ? command_.node + " is not"
+                                                   : "no node that has data is")};
     }
     return Error{ErrorCode::Unavailable,
-                 "nothing was changed, because no host has data. If the cluster has never run, "
-                 "found it with `parley apply --ssh --found`. Otherwise check the hosts' disks"};
+                 "no host has data. If the cluster has never run, found it with `parley apply "
+                 "--ssh --found`. Otherwise check the hosts' disks"};
   }
 
   /// A node of the cluster whose host is empty has lost its machine or its disk. It cannot vote,
@@ -187,6 +228,7 @@ class ClusterChange {
                                    node, host.ssh.name())};
         }
         command_.options.push_back("--without=" + node);
+        replaced_.push_back(node);
       }
     }
     return {};
@@ -227,7 +269,10 @@ class ClusterChange {
   const RemoteChange& change_;
   RemoteCommand command_;
   std::vector<CheckedHost> hosts_;
-  Words moved_;  ///< As in ClusterView.
+  Words left_out_;  ///< The nodes of the hosts that are not contacted.
+  Words replaced_;  ///< The nodes of the cluster whose hosts are empty.
+  Words moved_;     ///< As in ClusterView.
+  bool has_delivered_ = false;
 };
 
 }  // namespace
@@ -243,8 +288,10 @@ int change_cluster(const RemoteChange& change) {
   const auto is_left_out = [&](const ClusterHost& host) {
     return std::ranges::all_of(host.nodes, is_excused);
   };
+  Words left_out;
   for (const ClusterHost& host : hosts) {
     if (!is_left_out(host)) continue;
+    left_out.insert(left_out.end(), host.nodes.begin(), host.nodes.end());
     fmt::print(stderr, "{}: left out; apply again when it is back, so that it gets its files\n",
                host.ssh.name());
   }
@@ -252,7 +299,7 @@ int change_cluster(const RemoteChange& change) {
   if (hosts.empty()) return fail(exit_code::usage, "--without leaves no host to ask", json);
   Result<std::vector<CheckedHost>> checked = check_hosts(std::move(hosts), !change.founds);
   if (!checked) return fail(checked.error(), json);
-  ClusterChange cluster{change, std::move(*checked)};
+  ClusterChange cluster{change, std::move(*checked), std::move(left_out)};
   const Result<int> code = change.founds ? cluster.found() : cluster.change();
   return code ? *code : fail(code.error(), json);
 }
