@@ -174,7 +174,13 @@ class EditsTest(unittest.TestCase):
         wait_until("the others serve",
                    lambda: all(self.get(node, "/readyz") == "ready\n" for node in NODES[:2]))
         self.file.write_text(text + table("pair", "register", members='["r2", "r3"]'))
-        self.expect(0, "is applied", "apply", "--without", "r3")
+        with subprocess.Popen([PARLEY, "apply", "--without", "r3"], cwd=self.servers.folder,
+                              stdout=subprocess.DEVNULL) as apply:
+            answers = set()
+            while apply.poll() is None:
+                answers.add(self.get("r2", "/readyz?object=pair"))
+        self.assertEqual(apply.returncode, 0)
+        self.assertNotIn("ready\n", answers)
         self.assertIn("object pair", self.get("r2", "/readyz"))
         wait_until("the status names it", lambda: "can serve pair" in self.parley("status")[1])
 

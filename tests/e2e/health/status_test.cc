@@ -204,6 +204,15 @@ TEST(StatusTest, ATerminalGetsOneScreenAndAPipeGetsEverything) {
     EXPECT_GT(occurrences(text, "\n"), 10U) << text;
     expect_tables_fit(text);
   }
+
+  // A node that answers and is not ready has a fault too, so it is listed.
+  cluster.kill_hard("r2");
+  cluster.kill_hard("r3");
+  ASSERT_TRUE(eventually([&] {
+    brief = on_terminal(status);
+    return brief.find(" 0 of 12 nodes are ready") != std::string::npos;
+  })) << brief;
+  EXPECT_THAT(brief, testing::Not(HasSubstr("more node")));
 }
 
 TEST(StatusTest, ThePageHasAPolicyAndServesOnlyItsOwnFiles) {
