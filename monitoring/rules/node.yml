@@ -42,7 +42,7 @@ groups:
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="store_waiting"}', labels: { cause: "The store lacks disk space or file descriptors", remedy: "Free disk space or raise the limit on open files. Keep the store's files." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="history_conflict"}', labels: { cause: "The data may conflict with a peer's", remedy: "This node may hold the only copy of some writes, so do not replace it. If this lasts, stop the clients, copy every data directory and follow the node's log." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="no_data"}', labels: { cause: "No data", remedy: "If you are adding this node, run `parley apply` on a running node. Otherwise check that every node's disk is mounted, and start the nodes that have data. If the cluster is new, follow the stated reason." } }
-      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="suspended"}', labels: { cause: "Suspended", remedy: "Keep the node's directory, and follow the stated reason and the node's log. After the loss of a disk, an intact majority repairs the node by itself." } }
+      - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="suspended"}', labels: { cause: "Suspended", remedy: "Keep the node's directory, and follow the stated reason and the node's log. After the loss of a disk, an intact majority repairs the node by itself. If a majority has lost its data, run parley recover; see docs/runbooks/backup-restore.md." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="unconfirmed"}', labels: { cause: "Waiting for peers to confirm the data", remedy: "Start the other members, or repair the network." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="recovering"}', labels: { cause: "Recovering lost data", remedy: "Start all members, and stop none until the node has recovered. If a majority has lost its data, run parley recover; see docs/runbooks/backup-restore.md." } }
       - { record: "instance:parley_condition:remedy", expr: 'instance:parley_condition:current{condition="data_lost"}', labels: { cause: "Lost data cannot be restored", remedy: "Keep the node's directory, and follow the steps in its log." } }
@@ -253,7 +253,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.instance }} has taken {{ $labels.exported_instance }} out of service"
-          description: "The node serves its other objects, and its /readyz states the reason. Keep the node's directory, and follow the stated reason and the node's log. After the loss of a disk, an intact majority repairs the node by itself."
+          description: "The node serves its other objects, and its /readyz states the reason. Keep the node's directory, and follow the stated reason and the node's log. After the loss of a disk, an intact majority repairs the node by itself. If a majority has lost its data, run parley recover; see docs/runbooks/backup-restore.md."
           runbook_url: "{{ $externalURL }}/user/runbooks/alerts.html#parleyobjectsuspended"
 
       - alert: ParleyObjectFrozen

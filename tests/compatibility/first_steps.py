@@ -575,6 +575,7 @@ class FirstStepsTest(unittest.TestCase):
         text = self.parley("explain", "no_quorum")
         self.assertRegex(text, r"(?s)Remedy: Start the members.*ParleyNoLeader.*Effect: unready")
         self.assertNotIn("<!--", self.parley("explain", "writes_set_aside"))
+        self.assertEqual(self.parley("explain", "node_silent").count("replace-node.md"), 1)
         text = self.parley("explain", "ParleyNodeDown")
         self.assertIn("replace it (docs/runbooks/replace-node.md)", text)
         self.assertIn("'ParleyNoLeader'", self.parley("explain", "ParleyNoLeadr", status=2))

@@ -28,7 +28,8 @@ constexpr ConditionRule rules_by_kind[] = {
     // The node has taken an object or program out of service. The reason contains `suspended`.
     {ConditionKind::Suspended, "suspended", ConditionEffect::Unready,
      "Keep the node's directory, and follow the stated reason and the node's log. After the loss "
-     "of a disk, an intact majority repairs the node by itself."},
+     "of a disk, an intact majority repairs the node by itself. If a majority has lost its data, "
+     "run parley recover; see docs/runbooks/backup-restore.md."},
     // The node does not know yet whether its data is current, and waits for its peers to confirm
     // that. The reason contains `data is current`.
     {ConditionKind::Unconfirmed, "unconfirmed", ConditionEffect::Unready,

@@ -155,10 +155,10 @@ std::string founding_forbidden_because(const Deployment& file) {
            "start its nodes once without that key";
   }
   if (file.founding != Deployment::FoundingRule::Never) return {};
-  return "its file founds no cluster ([deployment] founding = \"never\"). If the cluster has never "
-         "run, start all nodes, and then run `parley apply --found` on one host. If only this node "
-         "is new, add it with `parley apply` on a running node. Otherwise start the other nodes, "
-         "and give this host its current bundle if nodes have been added or moved";
+  return "its file founds no cluster by itself. If the cluster has never run, start all nodes, and "
+         "then run `parley apply --found` on one host, or with --ssh. If only this node is new, "
+         "add it with `parley apply` on a running node. Otherwise start the other nodes, and give "
+         "this host its current bundle if nodes have been added or moved";
 }
 
 FilePath data_beside(const FilePath& directory, const Deployment& deployment, PrincipalId self) {

@@ -24,7 +24,7 @@ std::optional<SecretFileFault> check_secret_file(const std::filesystem::path& fi
     const int cause = errno;
     return SecretFileFault{
         "cannot read " + file.string() + ": " + std::strerror(cause),
-        cause == ENOENT ? "put the file back, or create it with a new secret and mode 0600" : ""};
+        cause == ENOENT ? "put the file back, or replace it with a new one of mode 0600" : ""};
   }
   if (!S_ISREG(facts.st_mode)) {
     return SecretFileFault{"expected a regular file at " + file.string(),

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include <array>
+#include <cerrno>
 #include <charconv>
 #include <chrono>
 #include <cstring>
@@ -26,7 +27,8 @@ class ClientConnection {
   ClientConnection(const ClientConnection&) = delete;
   ClientConnection& operator=(const ClientConnection&) = delete;
 
-  bool connected() const { return ready(POLLOUT) && socket_error(fd_) == 0; }
+  /// Returns 0, or the cause as in errno.
+  int await_connection() const { return ready(POLLOUT) ? socket_error(fd_) : ETIMEDOUT; }
 
   bool send(std::string_view text) const {
     while (!text.empty()) {
@@ -135,7 +137,10 @@ Result<HttpAnswer> ask_http(const std::string& address, std::string_view method,
 Result<HttpAnswer> ask_http_over(int fd, const std::string& address, const HttpQuestion& question,
                                  Duration patience) {
   auto connection = std::make_unique<ClientConnection>(fd, Clock::now() + patience);
-  if (!connection->connected()) return Error{ErrorCode::Unavailable, address + ": nobody listens"};
+  if (const int error = connection->await_connection(); error != 0) {
+    return Error{ErrorCode::Unavailable,
+                 address + (error == ECONNREFUSED ? ": nobody listens" : ": cannot be reached")};
+  }
   std::string request{question.method};
   request.append(" ").append(question.path);
   request += " HTTP/1.1\r\nHost: localhost\r\nConnection: close\r\n";

@@ -20,8 +20,8 @@ std::string without_links(std::string line, const std::filesystem::path& page) {
     std::string text = line.substr(begin + 1, middle - begin - 1);
     const std::string target =
         line.substr(middle + 2, line.find_first_of("#)", middle) - middle - 2);
-    if (!target.empty() && !text.starts_with("Parley"))
-      text += " (" + (page.parent_path() / target).lexically_normal().string() + ')';
+    const std::string path = (page.parent_path() / target).lexically_normal().string();
+    if (!target.empty() && !text.starts_with("Parley") && text != path) text += " (" + path + ')';
     line.replace(begin, end + 1 - begin, text);
   }
   return line;
