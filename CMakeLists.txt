@@ -1,7 +1,15 @@
 # SPDX-License-Identifier: Apache-2.0
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 # The only definition of the release. tests/tidy checks the files that must repeat it.
 project(parley VERSION 0.6.0 LANGUAGES CXX)
+
+# Clang serves only the sanitizers, the fuzzers and the linter.
+set(PARLEY_GNU_VERSION_MIN 16)
+set(PARLEY_Clang_VERSION_MIN 22)
+if(CMAKE_CXX_COMPILER_VERSION VERSION_LESS "${PARLEY_${CMAKE_CXX_COMPILER_ID}_VERSION_MIN}")
+  message(FATAL_ERROR "expected GCC ${PARLEY_GNU_VERSION_MIN} or later, found "
+    "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}; see docs/operating/install.md")
+endif()
 
 option(PARLEY_WERROR "Warnings are errors" ${PROJECT_IS_TOP_LEVEL})
 option(PARLEY_BENCH "Build the benchmarks" OFF)
@@ -23,7 +31,10 @@ if(PROJECT_IS_TOP_LEVEL)
 elseif(NOT PARLEY_INSTALL AND NOT PARLEY_TESTS)
   set_property(DIRECTORY PROPERTY EXCLUDE_FROM_ALL ON)
 endif()
-set(CMAKE_CXX_STANDARD 20)
+# The installed headers stay C++20, so that programs and plugins of earlier releases still compile.
+set(CMAKE_CXX_STANDARD 23)
+# Parley has no modules, and the scan for them would preprocess every source a second time.
+set(CMAKE_CXX_SCAN_FOR_MODULES OFF)
 set(CMAKE_CXX_STANDARD_REQUIRED ON)
 set(CMAKE_CXX_EXTENSIONS OFF)
 set(CMAKE_POSITION_INDEPENDENT_CODE ON)
@@ -93,9 +104,6 @@ add_subdirectory(apps)
 # have to build the whole command to compile them; their tests interpret the sources.
 if(NOT PARLEY_SANITIZE OR PARLEY_SANITIZE_FULL)
   parley_add_program(proved_paxos ${PARLEY_EXAMPLES}/multi_paxos/multi_paxos.mommie)
-  # GCC 12 wrongly reports an overread in the comparison of two batches.
-  target_compile_options(backend_proved_paxos PRIVATE
-    $<$<CXX_COMPILER_ID:GNU>:-Wno-stringop-overread>)
   parley_add_program(pbft ${PARLEY_EXAMPLES}/pbft/pbft.mommie)
   parley_add_program(hotstuff ${PARLEY_EXAMPLES}/hotstuff/hotstuff.mommie)
   set_property(TARGET backend_proved_paxos backend_pbft backend_hotstuff

@@ -47,8 +47,9 @@
 #define PARLEY_TOOLCHAIN_NDEBUG ""
 #endif
 
+// The language standard is no such fact, so a plugin in C++20 loads into a program in C++23.
 #define PARLEY_TOOLCHAIN                                                            \
   PARLEY_TOOLCHAIN_COMPILER                                                         \
-  " c++" PARLEY_TEXT(__cplusplus) " cxx11-abi-" PARLEY_TEXT(_GLIBCXX_USE_CXX11_ABI) \
+  " cxx11-abi-" PARLEY_TEXT(_GLIBCXX_USE_CXX11_ABI)                                 \
       PARLEY_TOOLCHAIN_ASSERTIONS PARLEY_TOOLCHAIN_DEBUG PARLEY_TOOLCHAIN_SANITIZER \
           PARLEY_TOOLCHAIN_NDEBUG

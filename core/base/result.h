@@ -1,6 +1,6 @@
 // SPDX-License-Identifier: Apache-2.0
 //
-// A value or an error that the caller can handle. GCC 12 has no std::expected.
+// A value or an error that the caller can handle. Plugins in C++20 have no std::expected.
 // An error's message has a place, an expectation and a finding; its code says
 // which exit status it would become at the top.
 #pragma once

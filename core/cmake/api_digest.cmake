@@ -2,7 +2,7 @@
 #
 # Run with -D ROOT=… -D OUTPUT=…: writes the header with one digest for each kind of C++ plugin.
 # It is the SHA-256 of the paths and tokens of the kind's headers and of all that they include.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 include(${CMAKE_CURRENT_LIST_DIR}/header_tokens.cmake)
 
 # In the order of parley_kind.

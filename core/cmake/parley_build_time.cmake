@@ -24,9 +24,8 @@ add_compile_options($<$<COMPILE_LANG_AND_ID:CXX,GNU>:-ffold-simple-inlines>)
 if(CMAKE_BUILD_TYPE STREQUAL Release)
   set(PARLEY_UNOPTIMIZED -O0)
   set(PARLEY_LESS_OPTIMIZED -O1)
-  # From GCC 13 on, -O2 implies these options on x86, and a precompiled header must agree on them.
-  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13
-     AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
+  # -O2 implies these options on x86, and a precompiled header must agree on them.
+  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU AND CMAKE_SYSTEM_PROCESSOR STREQUAL x86_64)
     list(APPEND PARLEY_LESS_OPTIMIZED -munroll-only-small-loops -mvzeroupper)
   endif()
 elseif(CMAKE_BUILD_TYPE STREQUAL Sanitize)

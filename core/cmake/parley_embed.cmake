@@ -2,7 +2,7 @@
 #
 # Run with -D ROOT=… -D ENDING=… -D NAME=… -D OUTPUT=…: every file below ROOT with that ending
 # as a string in a header, which declares the table NAME.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 file(GLOB_RECURSE files RELATIVE ${ROOT} ${ROOT}/*.${ENDING})
 list(SORT files)
 set(entries "")

@@ -8,8 +8,6 @@ set(warnings
   # Asio's operator new/delete pairs trip it under -O2 and sanitizers.
   $<$<CXX_COMPILER_ID:GNU>:-Wno-mismatched-new-delete>
   $<$<CXX_COMPILER_ID:GNU>:-Wno-tsan>
-  # libstdc++ 12's own stable_sort, as clang 19 sees it.
-  $<$<CXX_COMPILER_ID:Clang>:-Wno-deprecated-declarations>
   # Designated initialisers rely on member defaults.
   -Wno-missing-field-initializers
   $<$<BOOL:${PARLEY_WERROR}>:-Werror>)

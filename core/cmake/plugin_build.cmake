@@ -3,7 +3,7 @@
 # Writes lib/parley/plugin_build.txt, by which `parley compile` builds plugins without CMake:
 # one for the build tree and one for installations. Options are those of parley_add_plugin.
 set(options
-  -std=c++20 -O2 -shared -fPIC -fvisibility=hidden -fvisibility-inlines-hidden
+  -std=c++23 -O2 -shared -fPIC -fvisibility=hidden -fvisibility-inlines-hidden
   ${PARLEY_INTERFACE_OPTIONS} -Wl,-z,now -Wl,-z,relro -Wl,--gc-sections)
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
   list(APPEND options -fno-gnu-unique)

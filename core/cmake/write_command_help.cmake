@@ -3,7 +3,7 @@
 # cmake -D PARLEY=COMMAND -D OUTPUT=FOLDER -P write_command_help.cmake
 #
 # Has the command write its manual pages and completion scripts, laid out as below PREFIX/share.
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 
 file(REMOVE_RECURSE ${OUTPUT})
 file(MAKE_DIRECTORY ${OUTPUT}/man/man1)

@@ -17,7 +17,7 @@ readonly build_packages=(
   libcli11-dev libfmt-dev libspdlog-dev nlohmann-json3-dev liblua5.1-0-dev liblzf-dev
   'libcurl4-openssl-dev|libcurl4-gnutls-dev' libpugixml-dev libnghttp2-dev libprotozero-dev
   libgtest-dev libgmock-dev libbenchmark-dev redis-tools libhiredis-dev jq parallel libjs-chart.js)
-readonly clang_versions=(19 20 21 22 18)
+readonly clang_versions=(22 23 24)
 # While this script exits with 101, installing a package starts no service (invoke-rc.d(8)).
 readonly service_policy=/usr/sbin/policy-rc.d
 package_lists_are_current=false

@@ -52,7 +52,7 @@ Result<Recipe> read_recipe() {
   return recipe;
 }
 
-/// "gcc-12 c++..." is made by a compiler whose version begins with 12.
+/// "gcc-16 ..." is made by a compiler whose version begins with 16.
 Status check_compiler(const Recipe& recipe) {
   const std::string_view toolchain = PARLEY_TOOLCHAIN;
   const std::string made_by{toolchain.substr(0, toolchain.find(' '))};
