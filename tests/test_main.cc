@@ -16,7 +16,7 @@ namespace {
 bool select_area(std::string_view area) {
   const std::string folder = "tests/" + std::string{area} + '/';
   std::string filter = GTEST_FLAG_GET(filter);
-  if (filter.find('-') == std::string::npos) filter += '-';
+  if (!filter.contains('-')) filter += '-';
   bool found = false;
   const testing::UnitTest& program = *testing::UnitTest::GetInstance();
   for (int i = 0; i < program.total_test_suite_count(); ++i) {
@@ -28,7 +28,7 @@ bool select_area(std::string_view area) {
         std::cerr << "two tests are named " << suite.name() << '.' << test.name() << '\n';
         return false;
       }
-      if (std::string_view{test.file()}.find(folder) != std::string_view::npos) {
+      if (std::string_view{test.file()}.contains(folder)) {
         found = true;
       } else {
         filter.append(":").append(suite.name()).append(".").append(test.name());

@@ -187,7 +187,7 @@ class ReloadCheck {
       if (found == nullptr) continue;
       const ObjectEntry& now = *found;
       const std::string place = "[[object]] " + was.name + ": ";
-      if (was.object.name != now.object.name && was.object.name.find('@') != std::string::npos) {
+      if (was.object.name != now.object.name && was.object.name.contains('@')) {
         refuse(place + "the code or the constants of its ADO have changed, from " +
                was.object.name + " to " + now.object.name +
                "; restore them, or move the state to a new cluster with "
@@ -424,7 +424,7 @@ std::vector<std::string> changed_tables(const Deployment& running, const Deploym
   compare_lists("dissemination", &Deployment::dissemination, same_dissemination);
   compare_lists("object", &Deployment::objects,
                 [](const ObjectEntry& a, const ObjectEntry& b) { return a.hosts() == b.hosts(); });
-  if (std::ranges::count(names, "object") == 0)
+  if (!std::ranges::contains(names, "object"))
     compare("object", [](D d) { return resp_of(d).object_quotas; });
   compare("program", [](D d) { return d.programs.size(); });
   compare("dapp", [](D d) { return d.dapps.size(); });

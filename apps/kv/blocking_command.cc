@@ -110,7 +110,7 @@ std::string BlockingCommand::pool() const {
 }
 
 bool BlockingCommand::needs_last_ids() const {
-  return !consumes() && std::ranges::count(std::span{words}.last(form.keys_count), "$") > 0;
+  return !consumes() && std::ranges::contains(std::span{words}.last(form.keys_count), "$");
 }
 
 void BlockingCommand::set_last_ids(const Words& ids) {

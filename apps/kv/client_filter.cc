@@ -14,7 +14,7 @@ constexpr std::size_t client_filters_max = 32;
 constexpr std::size_t filter_letters_max = 64;
 
 bool is_among(std::string_view word, std::initializer_list<std::string_view> words) {
-  return std::ranges::count(words, word) > 0;
+  return std::ranges::contains(words, word);
 }
 
 std::string_view ip_of(std::string_view address) {

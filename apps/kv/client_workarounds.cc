@@ -10,8 +10,7 @@ namespace {
 bool is_django_increment(const Words& command) {
   constexpr std::string_view line =
       "                    return redis.call('INCRBY', KEYS[1], ARGV[1])\n";
-  return command.size() == 5 && equal_words(command[0], "EVAL") &&
-         command[1].find(line) != std::string::npos;
+  return command.size() == 5 && equal_words(command[0], "EVAL") && command[1].contains(line);
 }
 
 }  // namespace

@@ -84,7 +84,7 @@ std::vector<std::pair<std::string, std::string>> switch_announcements(
 /// and its client needs them most while there is no quorum.
 template <class Range>
 bool subscribes_to_sentinel(const Range& words) {
-  return std::ranges::count(words, std::string_view{"+switch-master"}) > 0;
+  return std::ranges::contains(words, std::string_view{"+switch-master"});
 }
 
 inline constexpr std::uint64_t cluster_slots_count = 16'384;

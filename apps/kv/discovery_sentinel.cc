@@ -83,7 +83,7 @@ CommandReply answer_sentinel(const ClusterView& view, const ClusterView& sentine
     for (const std::string& name : names) masters.push_back(sentinel_master(view, sentinels, name));
     return {std::move(masters)};
   }
-  const bool is_known = std::ranges::count(names, words[2]) > 0;
+  const bool is_known = std::ranges::contains(names, words[2]);
   if (is("GET-MASTER-ADDR-BY-NAME")) {
     const ClusterView::Node* const master = view.master();
     if (!is_known || master == nullptr) return {{}, CommandReply::Shape::NullArray};

@@ -75,7 +75,7 @@ CommandReply LatencyMonitor::answer(const Words& words, const DataCommands& comm
   if (name == "doctor") return {"txt:" + summary(), CommandReply::Shape::Verbatim};
   const bool has_event =
       !samples_.empty() &&
-      (events.empty() || std::ranges::count(events, std::string_view{"command"}) > 0);
+      (events.empty() || std::ranges::contains(events, std::string_view{"command"}));
   if (!has_event) return name == "reset" ? number_reply(0) : CommandReply{CommandReply::Array{}};
   if (name == "reset") {
     samples_.clear();

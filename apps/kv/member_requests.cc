@@ -54,7 +54,7 @@ Delegates delegates_for(ObjectService& service, InstanceId object, const Cluster
   std::vector<const PrincipalEntry*> members;
   for (PrincipalId id{0}; id.value < principals.size(); ++id.value) {
     const PrincipalEntry& node = principals[id.value];
-    const bool is_member = node.name == leader || std::ranges::count(status.members, node.name) > 0;
+    const bool is_member = node.name == leader || std::ranges::contains(status.members, node.name);
     if (is_member && id != service.self() && has_redis_port(service.tables().deployment, id))
       members.push_back(&node);
   }

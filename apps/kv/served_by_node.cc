@@ -55,7 +55,7 @@ std::string where_to_connect(const Deployment& deployment, const PrincipalSet& c
 ProgramNames served_programs(const Deployment& deployment, const RespSettings& resp) {
   ProgramNames names;
   for (const ProgramEntry& program : deployment.programs) {
-    if (std::ranges::count(resp.serve, program.name) > 0) names.insert(program.name);
+    if (std::ranges::contains(resp.serve, program.name)) names.insert(program.name);
   }
   return names;
 }

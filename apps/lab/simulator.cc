@@ -182,7 +182,7 @@ Result<std::shared_ptr<const Simulator>> Simulator::make(const Deployment& deplo
   // A handover ends the program of a backend.
   std::erase_if(programs->programs, [&](const auto& program) {
     return options.changes != nullptr &&
-           std::ranges::count(deployment.objects, program->instance(), &ObjectEntry::name) > 0;
+           std::ranges::contains(deployment.objects, program->instance(), &ObjectEntry::name);
   });
   std::set<std::string> recorded;
   for (const auto& program : programs->programs) {
@@ -303,7 +303,7 @@ Status Simulator::check(const Plan& plan) const {
   const auto submits_to_store = [&](const WorkloadPlan& workload) {
     const std::size_t store = *resp::RedisWorkload::object_of(*plan.redis_workload(), *tables_);
     return script_ == nullptr && Callers::serve(workload, *tables_, store) &&
-           std::ranges::count(objects_of(workload, tables_->deployment), store) > 0;
+           std::ranges::contains(objects_of(workload, tables_->deployment), store);
   };
   if (std::ranges::count(plan.workloads, Asking::Etcd, &WorkloadPlan::asking) > 1)
     return Error{ErrorCode::Configuration, "[[workload]] name: expected 'etcd' at most once"};
@@ -323,7 +323,7 @@ Status Simulator::check(const Plan& plan) const {
   if (Status fits = check_operator(plan, tables_->deployment, crashable_); !fits) return fits;
   if (Status fits = script_ ? script_->check(plan, tables()) : Status{}; !fits) return fits;
   for (const std::string& note : plan.notes_expected) {
-    if (std::ranges::count(declared_notes(plan), note) > 0) continue;
+    if (std::ranges::contains(declared_notes(plan), note)) continue;
     return Error{ErrorCode::Configuration,
                  "[expect] note_reached: expected a note that the deployment's plugins declare, "
                  "found '" +
@@ -359,7 +359,7 @@ Plan Simulator::plan_of_run(const Plan& plan, std::uint64_t seed) const {
 
 void Simulator::steer(const Plan& plan, const Interrupt& interrupt, RunReport& report) const {
   if (!options_.invariants || !plan.expect_agreement) return;
-  const bool crashes = std::ranges::count(report.faults, FaultClass::CrashRestart) > 0;
+  const bool crashes = std::ranges::contains(report.faults, FaultClass::CrashRestart);
   for (const TargetProgram& target : targets_->programs()) {
     const CheckedProgram* checked = programs_->find(tables().instance(target.instance)->name);
     if (checked == nullptr || report.violation || report.is_interrupted) continue;

@@ -348,7 +348,7 @@ InstanceId Handovers::holder_of(InstanceId instance, Branch branch) const {
   const auto run = runs_.find(now);
   if (run == runs_.end()) return now;
   const InstanceId source = run->second.source;
-  return std::ranges::count(branches_, std::pair{source, branch}) > 0 ? source : now;
+  return std::ranges::contains(branches_, std::pair{source, branch}) ? source : now;
 }
 
 std::shared_ptr<const void> Handovers::use(InstanceId instance) {

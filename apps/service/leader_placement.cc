@@ -53,7 +53,7 @@ std::optional<LeaderSpreader::Move> LeaderSpreader::next_move(Duration now,
   }
   std::optional<Move> move;
   for (const Placement& each : objects) {
-    if (each.candidates.empty() || std::ranges::count(unsettled, each.members) > 0) continue;
+    if (each.candidates.empty() || std::ranges::contains(unsettled, each.members)) continue;
     if (const auto to = less_loaded_member(each, objects)) move = Move{each.object, *to};
   }
   if (move) observed_.erase(move->object);  // A transfer that fails is not repeated at once.

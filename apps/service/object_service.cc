@@ -201,7 +201,7 @@ const char* ObjectService::outage_of(const ServiceRequest& request, CallMode mod
     return "the hosts run different builds of the object's plugin, so it takes only plain calls; "
            "copy one build to all hosts and run `parley apply`";
   }
-  const bool is_frozen = std::ranges::count(frozen_, request.instance) > 0 &&
+  const bool is_frozen = std::ranges::contains(frozen_, request.instance) &&
                          request.port == port_call && mode != CallMode::AtLeastOnce;
   return is_frozen ? "the object is frozen for an upgrade" : nullptr;
 }

@@ -416,7 +416,7 @@ std::uint32_t ReplicaSupervisor::version_to_offer() const {
   const bool must_stall =
       std::ranges::any_of(parts_.tables.deployment.programs, [&](const ProgramEntry& program) {
         return program.definition != nullptr && program.definition->stalls() &&
-               std::ranges::count(program.wires, route_.id, &Wire::to) > 0;
+               std::ranges::contains(program.wires, route_.id, &Wire::to);
       });
   return has_clients || must_stall || partitions_ != nullptr ||
                  reported_version_ >= cluster_version_waits

@@ -27,8 +27,7 @@ ReplyClass reply_class_of(std::string_view name) {
   if (name == "mget") return ReplyClass::ValuePerArgument;
   if (name == "keys" || name == "scan" || name.starts_with("parley.")) return ReplyClass::Any;
   const std::string word = std::string{" "}.append(name).append(" ");
-  return commands_with_scalar_reply.find(word) == std::string_view::npos ? ReplyClass::Value
-                                                                         : ReplyClass::Scalar;
+  return !commands_with_scalar_reply.contains(word) ? ReplyClass::Value : ReplyClass::Scalar;
 }
 
 std::size_t reply_reservation(ReplyClass kind, std::size_t words_count) {

@@ -52,7 +52,7 @@ inline const RespSettings& resp_of(const Deployment& deployment) {
 /// Whether clients have a port for the object itself.
 inline bool is_served_store(const Deployment& deployment, std::string_view object) {
   return resp_of(deployment).object == object ||
-         std::ranges::count(frontends_of(deployment).entries, object, &FrontendEntry::object) > 0;
+         std::ranges::contains(frontends_of(deployment).entries, object, &FrontendEntry::object);
 }
 
 /// The quota of the object's own table, or else that of [resp] if that names the object.

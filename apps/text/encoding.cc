@@ -60,8 +60,8 @@ std::string encoding_fault(std::string_view text) {
   const bool has_mark = text.starts_with("\xFF\xFE") || text.starts_with("\xFE\xFF");
   const bool is_32 =
       zeros == "xx00x000" || zeros == "x000x000" || zeros == "00xx000x" || zeros == "000x000x";
-  const bool is_16 = zeros.starts_with("x0x0") || zeros.starts_with("0x0x") ||
-                     (has_mark && text.find('\0') != std::string_view::npos);
+  const bool is_16 =
+      zeros.starts_with("x0x0") || zeros.starts_with("0x0x") || (has_mark && text.contains('\0'));
   if (!is_32 && !is_16) return {};
   return std::string{"expected UTF-8, found "} + (is_32 ? "UTF-32" : "UTF-16") +
          "; save the file as UTF-8";

@@ -41,7 +41,7 @@ bool is_verifiable(const Tables& tables, const Statement& statement, StatementTy
       route_to(signer == statement.issuer ? verifiers.front() : statement.issuer);
   return used != nullptr && std::ranges::all_of(verifiers, [&](PrincipalId verifier) {
            const AuthenticationRoute* route = verifier == signer ? used : route_to(verifier);
-           return route != nullptr && std::ranges::count(route->accepts, used->seals) > 0;
+           return route != nullptr && std::ranges::contains(route->accepts, used->seals);
          });
 }
 

@@ -35,7 +35,7 @@ inline const PrincipalSet* open_members(const ProgramEntry& program, const Deplo
   const auto governs = [&](const ProgramEntry& other) {
     return !other.topology.empty() && !other.wires.empty() &&
            (other.name == program.name ||
-            (may_be_fed && std::ranges::count(other.feeds, program.name, &FeedEntry::program) > 0));
+            (may_be_fed && std::ranges::contains(other.feeds, program.name, &FeedEntry::program)));
   };
   return std::ranges::any_of(deployment.programs, governs)
              ? group_constant(program, components_constant)

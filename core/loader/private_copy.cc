@@ -29,8 +29,7 @@ bool write_memory_file(const std::filesystem::path& file, ByteView content) {
 }
 
 bool mentions_origin(ByteView file) {
-  return text_of(file).find("$ORIGIN") != std::string_view::npos ||
-         text_of(file).find("${ORIGIN}") != std::string_view::npos;
+  return text_of(file).contains("$ORIGIN") || text_of(file).contains("${ORIGIN}");
 }
 
 std::filesystem::path private_copy(const std::filesystem::path& file) {

@@ -102,8 +102,7 @@ void Endorsements::make_durable(const Role& role, const RoleTables& tables, cons
 
 void Endorsements::make_durable_within(ByteView bytes) {
   for (const auto& [key, held] : by_record_) {
-    if (held.durable || text_of(bytes).find(text_of(key.second)) == std::string_view::npos)
-      continue;
+    if (held.durable || !text_of(bytes).contains(text_of(key.second))) continue;
     make_durable(key.first, key.second);
   }
 }

@@ -113,7 +113,7 @@ void ChangeDriver::check_setting(std::uint64_t expected) {
     const std::string info = info_of(address);
     if (info.empty()) {
       cluster_.note(fmt::format("the node at {} did not answer INFO", address));
-    } else if (info.find(fmt::format("maxclients:{}\r", expected)) == std::string::npos) {
+    } else if (!info.contains(fmt::format("maxclients:{}\r", expected))) {
       cluster_.note(fmt::format("the node at {} lacks clients_max = {}; it answered:\n{}", address,
                                 expected, info));
     }

@@ -83,7 +83,7 @@ Commands stream_queue_commands(const Operation& operation) {
 }  // namespace
 
 bool is_collection(const std::string& key) {
-  return collection_kinds.find(key.front()) != std::string_view::npos;
+  return collection_kinds.contains(key.front());
 }
 
 bool is_queue(const std::string& key) {

@@ -68,8 +68,7 @@ std::vector<std::string> LastingClients::finish(const std::string& backend) {
          "the watcher of a changed key");
   writer_.commands({{"RPUSH", "jobs", "job"}}, lasting_patience);
   expect(blocked_.next_reply(lasting_patience), "job", "the blocked client");
-  if (writer_.commands({{"INFO"}}, lasting_patience).text.find("backend:" + backend) ==
-      std::string::npos)
+  if (!writer_.commands({{"INFO"}}, lasting_patience).text.contains("backend:" + backend))
     findings_.emplace_back("INFO does not name the new backend");
   return findings_;
 }

@@ -84,7 +84,7 @@ void StorageFaults::heal(const std::atomic<bool>& stopping) {
     std::error_code ignored;
     std::filesystem::remove_all(cluster_.disk_of(node) / "damaged", ignored);
   } else if (found.status == refusal_status && cluster_.lacks_repair() &&
-             cluster_.log_of_life(node).find("parley objects ") != std::string::npos) {
+             cluster_.log_of_life(node).contains("parley objects ")) {
     ++refused_;
     undo_damage(node, stopping);
   } else if (!stopping) {

@@ -18,7 +18,7 @@ constexpr std::uint32_t held_idle_seconds_max = 10;
 }  // namespace
 
 Bytes HeldResults::hold(PrincipalId gateway, std::uint64_t id, ByteView results, Effects& effects) {
-  const bool is_wanted = std::ranges::count(released_[gateway], id) == 0;
+  const bool is_wanted = !std::ranges::contains(released_[gateway], id);
   Held call{id};
   Bytes manifest;
   while (!results.empty()) {

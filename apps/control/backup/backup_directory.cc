@@ -281,8 +281,7 @@ void BackupSeries::read_actions(std::uint64_t from_ms, std::optional<std::uint64
   });
   for (const std::uint64_t number : std::span{first, numbers.end()}) {
     if (!can_read(number)) continue;
-    if (wanted &&
-        std::ranges::count(tails.at(number).actions.listed, *wanted, &AdminAction::id) > 0)
+    if (wanted && std::ranges::contains(tails.at(number).actions.listed, *wanted, &AdminAction::id))
       return;
   }
 }

@@ -108,7 +108,7 @@ std::vector<std::uint64_t> bases_before(const BackupSeries& series, std::uint64_
 /// The number of the tail that lists the action, if one does.
 std::optional<std::uint64_t> tail_listing(const BackupSeries& series, std::uint64_t id) {
   for (const auto& [number, tail] : series.tails) {
-    if (std::ranges::count(tail.actions.listed, id, &AdminAction::id) > 0) return number;
+    if (std::ranges::contains(tail.actions.listed, id, &AdminAction::id)) return number;
   }
   return std::nullopt;
 }

@@ -31,7 +31,7 @@ Status list_folders_above(const FilePath& series) {
     const FilePath folder = child.parent_path();
     const Result<std::vector<FilePath>> entries = folder.entries();
     if (!entries) return Error{ErrorCode::Io, folder.string() + ": " + entries.error().message};
-    if (std::ranges::count(*entries, child.filename(), &FilePath::filename) == 0)
+    if (!std::ranges::contains(*entries, child.filename(), &FilePath::filename))
       return missing_from_series(child);
   }
   return {};

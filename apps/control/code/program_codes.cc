@@ -125,7 +125,7 @@ Status ProgramCodes::prepare(const Tables& next, std::map<InstanceId, Recovered>
               : upgraded_programs(environment_.kernel().tables(), next, self);
   for (const ProgramEntry& program : next.deployment.programs) {
     const InstanceId id = program.instance;
-    const bool is_upgraded = std::ranges::count(upgraded, id) > 0;
+    const bool is_upgraded = std::ranges::contains(upgraded, id);
     if (is_upgraded) logs[id];
     if (program.store.name.empty() || !next.instance(id)->hosts.contains(self)) continue;
     if (is_upgraded) {

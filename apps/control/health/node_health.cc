@@ -295,7 +295,7 @@ std::string NodeHealth::missing_members(const Watched& watched,
   missing.for_each([&](PrincipalId peer) {
     if (environment_.rejects(peer, watched.route->id)) rejected.insert(peer);
     const std::string* const objection = codes_.objection(peer, watched.route->id);
-    if (objection != nullptr && reason.find(*objection) == std::string::npos) add(*objection);
+    if (objection != nullptr && !reason.contains(*objection)) add(*objection);
   });
   if (!rejected.empty())
     add("messages from " + environment_.names(rejected) + " fail authentication");

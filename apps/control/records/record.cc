@@ -49,8 +49,7 @@ Error Record::refusal(const Damaged& damage) const {
 Status Record::write(ByteView content) const {
   PARLEY_ASSERT(!row().is_folder());
   Status status;
-  if (row().name.find('/') != std::string_view::npos)
-    status = path().parent_path().make_directory();
+  if (row().name.contains('/')) status = path().parent_path().make_directory();
   directory_.system().with_known_content(path().string(), [&](std::optional<std::string>& known) {
     // After a failure, only the files can tell which content they have.
     known.reset();

@@ -306,8 +306,7 @@ std::optional<std::string> key_in(const Row& row, std::string_view name) {
     return std::nullopt;
   std::string key{name.substr(prefix.size(), name.size() - prefix.size() - suffix.size())};
   const bool is_number = key.find_first_not_of("0123456789") == std::string::npos;
-  if (key.find('/') != std::string::npos ||
-      ((key_name == "N" || key_name == "INSTANCE") && !is_number))
+  if (key.contains('/') || ((key_name == "N" || key_name == "INSTANCE") && !is_number))
     return std::nullopt;
   return key;
 }

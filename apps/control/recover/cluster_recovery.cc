@@ -136,8 +136,8 @@ void ClusterRecovery::poll() {
 }
 
 bool ClusterRecovery::is_restoring(InstanceId instance) const {
-  return std::ranges::count(pending_restores(*revisions_.reconciler().revision()), instance,
-                            &revision::PlanStep::instance) > 0;
+  return std::ranges::contains(pending_restores(*revisions_.reconciler().revision()), instance,
+                               &revision::PlanStep::instance);
 }
 
 RecoveryView ClusterRecovery::progress() const {

@@ -114,7 +114,7 @@ EarlierLogs running_logs(const NodeEnvironment& environment,
   for (const ObjectEntry& object : environment.tables().deployment.objects) {
     if (!object.hosts().contains(environment.self()) ||
         !is_on_disk(environment.tables(), object.store.name) ||
-        std::ranges::count(distrusted, object.instance) > 0)
+        std::ranges::contains(distrusted, object.instance))
       continue;
     logs[object.instance] = {
         std::string{base_name(object.name)}, true,

@@ -104,7 +104,7 @@ class RecoveryPlanner {
     const auto is_served = [&](const ObjectEntry& object) {
       return base_name(object.name) != object.name ||
              std::ranges::any_of(facts_.survivors, [&](const auto& each) {
-               return std::ranges::count(each.second.served, object.instance) > 0;
+               return std::ranges::contains(each.second.served, object.instance);
              });
     };
     if (facts_.is_confirmed || !std::ranges::all_of(running_.objects, is_served)) return {};
@@ -209,7 +209,7 @@ class RecoveryPlanner {
       kept = {object.name, current_.names_of({best.node}), best.instance,
               ids.contains(best.instance) ? ids.at(best.instance) : 0, best.log};
       kept.has_quorum = std::ranges::any_of(copies, [&](const SurvivingCopy& each) {
-        return std::ranges::count(facts_.survivors.at(each.node).served, best.instance) > 0;
+        return std::ranges::contains(facts_.survivors.at(each.node).served, best.instance);
       });
     }
     // The kept copy has all writes of an earlier instance, and none of a later one.

@@ -33,7 +33,7 @@ bool exceeds_recovered_copy(InstanceId instance, const EarlierLog& log,
   if (log.is_measured && log.end.tip.index == 0) return false;
   const auto kept = copies.logs.find(instance);
   // Unless the recovery has dropped the instance knowingly, an apply that it missed has added it.
-  if (kept == copies.logs.end()) return std::ranges::count(current.deleted, instance) == 0;
+  if (kept == copies.logs.end()) return !std::ranges::contains(current.deleted, instance);
   // A longer log of an earlier ballot has only entries that never committed, because the leader of
   // the later ballot had all committed ones.
   return !log.is_measured || log.end.tip > kept->second.tip ||

@@ -52,8 +52,8 @@ Status check_unreached_nodes(const RecoveryView& plan, const dashboard::ClusterS
   std::vector<std::string> serving;
   for (const dashboard::NodeStatus& node : status.nodes) {
     // The plan names the nodes with another history, and leaves their data alone.
-    if (std::ranges::count(plan.survivors, node.name) > 0 ||
-        (plan.details && std::ranges::count(plan.details->foreign, node.name) > 0))
+    if (std::ranges::contains(plan.survivors, node.name) ||
+        (plan.details && std::ranges::contains(plan.details->foreign, node.name)))
       continue;
     const Sighting sighting = sighting_of(node, status);
     if (sighting != Sighting::Harmless)

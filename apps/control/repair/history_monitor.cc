@@ -32,7 +32,7 @@ bool may_be_founding(const FilePath& neighbour, const Deployment& deployment) {
   const Result<revision::Revision> stored = latest_revision({neighbour});
   return std::ranges::any_of(deployment.objects, has_other_quorum) && stored &&
          stored->is_first() &&
-         std::ranges::count(deployment.principals, neighbour.filename(), &PrincipalEntry::name) > 0;
+         std::ranges::contains(deployment.principals, neighbour.filename(), &PrincipalEntry::name);
 }
 
 }  // namespace

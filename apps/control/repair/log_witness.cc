@@ -22,7 +22,7 @@ std::vector<const InstanceRoute*> witnessed_instances(const Tables& tables, Prin
   const std::vector<const InstanceRoute*> guarded = recovery::guarded_objects(tables, self);
   std::vector<const InstanceRoute*> routes;
   for (const InstanceRoute& route : tables.instances) {
-    if (!route.hosts.contains(self) || std::ranges::count(guarded, &route) > 0) continue;
+    if (!route.hosts.contains(self) || std::ranges::contains(guarded, &route)) continue;
     const ObjectEntry* const object = tables.deployment.object(route.id);
     const bool may_forget = recovery::on_data_loss(tables, route, self) == OnDataLoss::Rejoin;
     if (object == nullptr ? !may_forget && recovery::is_durable(tables, route)
@@ -46,7 +46,7 @@ void LogWitness::follow_tables(const std::map<InstanceId, Recovered>& logs) {
     if (record_.directory == 0) record_.directory = token_;
   }
   std::erase_if(logs_, [&](const auto& each) {
-    return std::ranges::count(routes, each.first, &InstanceRoute::id) == 0;
+    return !std::ranges::contains(routes, each.first, &InstanceRoute::id);
   });
   for (const InstanceId deleted : tables.deployment.deleted) record_.forget(deleted);
   for (const InstanceRoute* route : routes) {

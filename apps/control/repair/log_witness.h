@@ -37,7 +37,7 @@ class LogWitness {
   /// The node has made up for its loss, so all of its earlier marks are void.
   void on_rejoined(InstanceId log);
   /// Whether that has happened to a durable log, in any start.
-  bool has_rejoined(InstanceId log) const { return std::ranges::count(record_.rejoined, log) > 0; }
+  bool has_rejoined(InstanceId log) const { return std::ranges::contains(record_.rejoined, log); }
   /// Whether the peer lacks records that this node remembers. Any instance may be given.
   bool has_lost(PrincipalId peer, InstanceId log) const;
   /// Whether this node accepts such peers again once they send marks.

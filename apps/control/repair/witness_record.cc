@@ -27,7 +27,7 @@ const LogMark* WitnessRecord::mark_of(InstanceId log, PrincipalId peer) const {
 bool WitnessRecord::falls_short_of(InstanceId log, const LogMark& mark) const {
   if (mark.records == 0) return false;
   if (mark.directory != directory)
-    return std::ranges::count(rejoined, log) == 0 &&
+    return !std::ranges::contains(rejoined, log) &&
            (!inherited.contains(log) || inherited.at(log) < mark.records);
   if (mark.start < first_start) return false;
   if (mark.start - first_start >= starts.size()) return true;

@@ -13,7 +13,7 @@ namespace {
 
 template <class Value>
 bool add_once(std::vector<Value>& values, const Value& value) {
-  if (std::ranges::count(values, value) > 0) return false;
+  if (std::ranges::contains(values, value)) return false;
   values.push_back(value);
   return true;
 }
@@ -34,7 +34,7 @@ std::vector<std::pair<parley_kind, std::string>> plugins_of_program(const Progra
 
 void use_earlier_program(const ProgramEntry& was, const Deployment& deployment, ProgramEntry& now) {
   const auto has_target = [&](const FeedEntry& feed) {
-    return std::ranges::count(deployment.programs, feed.program, &ProgramEntry::name) > 0;
+    return std::ranges::contains(deployment.programs, feed.program, &ProgramEntry::name);
   };
   now.program = was.program;
   now.component = was.component;
@@ -104,7 +104,7 @@ void RolloutPlanner::add_shared_plugins() {
 
 std::string RolloutPlanner::conflict_of(const ProgramEntry& started) const {
   for (const auto& [kind, name] : plugins_of_program(started, wanted_.deployment)) {
-    if (std::ranges::count(rollout_.plugins, plugin_key(kind, name)) == 0) continue;
+    if (!std::ranges::contains(rollout_.plugins, plugin_key(kind, name))) continue;
     return "program " + started.name + " would start with " + plugin_key(kind, name) +
            ", which is being upgraded; start it in a change of its own";
   }
@@ -131,7 +131,7 @@ bool RolloutPlanner::unifies(const std::string& key) const {
     if (!facts.plugins.contains(key) ||
         !wanted.is_rebuild_of(PluginPin::parse(facts.plugins.at(key))))
       continue;
-    if (std::ranges::count(facts.unapplied_plugins, key) == 0) return false;
+    if (!std::ranges::contains(facts.unapplied_plugins, key)) return false;
     differs = true;
   }
   return differs;
@@ -248,7 +248,7 @@ std::shared_ptr<const Catalogue> use_earlier_code(const Revision& revision, cons
   const CodeRollout& rollout = *revision.rollout;
   const auto catalogue = std::make_shared<Catalogue>();
   for (const UsedPlugin& each : used_plugins(earlier.deployment)) {
-    if (std::ranges::count(rollout.plugins, plugin_key(each.kind, each.use->name)) == 0) continue;
+    if (!std::ranges::contains(rollout.plugins, plugin_key(each.kind, each.use->name))) continue;
     catalogue->add(*earlier.catalogue->find(each.kind, each.use->name));
     // Two builds may declare different settings.
     if (each.kind == PARLEY_KIND_DISSEMINATOR || each.kind == PARLEY_KIND_TOPOLOGY)
@@ -259,12 +259,12 @@ std::shared_ptr<const Catalogue> use_earlier_code(const Revision& revision, cons
   add_plugins(*catalogue, *earlier.catalogue);
   for (ProgramEntry& program : deployment.programs) {
     const ProgramEntry* const was = earlier.deployment.program(program.instance);
-    if (was != nullptr && std::ranges::count(rollout.instances, program.instance) > 0)
+    if (was != nullptr && std::ranges::contains(rollout.instances, program.instance))
       use_earlier_program(*was, deployment, program);
   }
   for (ObjectEntry& object : deployment.objects) {
     if (earlier.deployment.object(object.object_id()) != nullptr &&
-        std::ranges::count(rollout.instances, object.instance) > 0)
+        std::ranges::contains(rollout.instances, object.instance))
       object.plugins = earlier.catalogue;
   }
   return catalogue;

@@ -46,7 +46,7 @@ std::pair<std::vector<Wire>, std::vector<Wire>> lasting_wires(const ProgramEntry
     if (is_wired_to_name(was, running, oracle.name)) return false;
     // A cancelled change can reopen a domain only while that domain's Oracle still exists.
     return oracle.hosts().members().front().value >= running.principals.size() ||
-           std::ranges::count(running.objects, oracle.name, &ObjectEntry::name) > 0;
+           std::ranges::contains(running.objects, oracle.name, &ObjectEntry::name);
   });
   return wires;
 }

@@ -8,7 +8,7 @@
 namespace parley::revision {
 
 Erasure judge_erasure(InstanceId log, const Revision& stored, const HistoryIds& own) {
-  if (std::ranges::count(stored.deleted, log) == 0) return Erasure::Keep;
+  if (!std::ranges::contains(stored.deleted, log)) return Erasure::Keep;
   // A revision of release 0.3.0 does not name its cluster. It will once all nodes are upgraded.
   if (!stored.histories && !own.empty()) return Erasure::Keep;
   if (compare_ids(own, stored.histories.value_or(HistoryIds{})) == Kinship::Other)

@@ -136,7 +136,7 @@ bool IdentityGuard::accepts(const Revision& offered, const Revision& current, Pr
   const Kinship kinship = compare_ids(own_.known, offered.histories.value_or(HistoryIds{}));
   const auto deletes_unexpectedly = [&](InstanceId id) {
     return histories_.contains(id) &&
-           std::ranges::count(current.steps, id, &PlanStep::instance) == 0;
+           !std::ranges::contains(current.steps, id, &PlanStep::instance);
   };
   // A peer that has ever been empty may have fetched the revision from anywhere.
   const recovery::PeerMemory* const memory = memory_of(peer);

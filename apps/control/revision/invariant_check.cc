@@ -28,7 +28,7 @@ std::set<InstanceId> checked_instances(const Revision& revision) {
       step.kind == StepKind::Upgrade ? revision.rollout->instances
                                      : std::vector{revision.instance(step.instance)->predecessor};
   for (const PlanStep& each : revision.steps) {
-    if (each.kind == StepKind::Review && std::ranges::count(switched, each.instance) > 0)
+    if (each.kind == StepKind::Review && std::ranges::contains(switched, each.instance))
       instances.insert(each.instance);
   }
   return instances;

@@ -20,7 +20,7 @@ Result<ChangePlan> plan_member_change(const Revision& current, const std::string
   }
   std::vector<PrincipalId> members = record->founders;
   if (!change.adds) std::erase(members, change.who);
-  if (change.adds && std::ranges::count(members, change.who) == 0) members.push_back(change.who);
+  if (change.adds && !std::ranges::contains(members, change.who)) members.push_back(change.who);
   if (members.empty()) {
     return Error{ErrorCode::Configuration, current.names_of({change.who}) + " is the last member"};
   }

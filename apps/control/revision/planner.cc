@@ -247,7 +247,7 @@ class Planner {
     const std::string& name = now.entry.name;
     const std::string builds = joined_by("; ", found.versions);
     const bool is_suspended = std::ranges::any_of(survey_.local, [&](const auto& node) {
-      return std::ranges::count(node.second.suspended, was.entry.instance) > 0;
+      return std::ranges::contains(node.second.suspended, was.entry.instance);
     });
     if (!is_movable && !pins_builds_)
       return warnings_.push_back(name + ": " + builds +

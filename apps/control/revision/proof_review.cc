@@ -15,7 +15,7 @@ std::optional<std::size_t> running_document_of(const Revision& next, const std::
   const InstanceRecord* const record = next.current(name);
   if (record == nullptr) return std::nullopt;
   std::size_t end = std::min<std::size_t>(record->document + 1, next.documents.size() - 1);
-  if (next.rollout && std::ranges::count(next.rollout->instances, record->id) > 0) {
+  if (next.rollout && std::ranges::contains(next.rollout->instances, record->id)) {
     const auto is_here = [&](const auto& each) { return process.contains(each.first); };
     const auto behind = std::ranges::find_if(next.rollout->behind, is_here);
     if (behind != next.rollout->behind.end()) end = std::min<std::size_t>(end, behind->second + 1);

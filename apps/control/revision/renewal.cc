@@ -78,7 +78,7 @@ PrincipalSet nodes_listing(const Survey& survey, std::vector<InstanceId> LocalFa
                            InstanceId instance) {
   PrincipalSet nodes;
   for (const auto& [node, facts] : survey.local) {
-    if (std::ranges::count(facts.*list, instance) > 0) nodes.insert(node);
+    if (std::ranges::contains(facts.*list, instance)) nodes.insert(node);
   }
   return nodes;
 }

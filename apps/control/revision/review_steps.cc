@@ -18,8 +18,8 @@ bool has_part_among(const DAppEntry& dapp, const std::set<std::string>& objects)
 
 /// Whether the change gives the state of this object or program to a successor or to new code.
 bool is_switched(const Revision& next, InstanceId instance) {
-  return (next.rollout && std::ranges::count(next.rollout->instances, instance) > 0) ||
-         std::ranges::count(next.instances, instance, &InstanceRecord::predecessor) > 0;
+  return (next.rollout && std::ranges::contains(next.rollout->instances, instance)) ||
+         std::ranges::contains(next.instances, instance, &InstanceRecord::predecessor);
 }
 
 class ReviewPlanner {
@@ -119,7 +119,7 @@ class ReviewPlanner {
       const DAppEntry* dapp = dapp_of(running_, record.id);
       if (dapp == nullptr) dapp = dapp_of(wanted_, record.id);
       if (dapp == nullptr || record.stage != InstanceStage::Current) continue;
-      const bool is_held = std::ranges::count(held, record.id) > 0;
+      const bool is_held = std::ranges::contains(held, record.id);
       if (!is_held && !has_part_among(*dapp, parts_)) continue;
       steps.push_back({StepKind::Hold, "hold the calls to DApp " + record.name, record.id,
                        is_held ? PrincipalSet{} : nodes});

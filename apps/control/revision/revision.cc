@@ -124,13 +124,13 @@ std::span<const PlanStep> Revision::joint_steps() const {
 }
 
 bool Revision::has_step(StepKind kind) const {
-  return std::ranges::count(steps, kind, &PlanStep::kind) > 0;
+  return std::ranges::contains(steps, kind, &PlanStep::kind);
 }
 
 std::vector<InstanceId> Revision::held_dapps() const {
   const auto is_done_after = [this](std::size_t index, StepKind kind) {
     const auto done = std::span{steps}.first(steps_done).subspan(std::min(index, steps_done));
-    return std::ranges::count(done, kind, &PlanStep::kind) > 0;
+    return std::ranges::contains(done, kind, &PlanStep::kind);
   };
   std::vector<InstanceId> dapps;
   for (std::size_t i = 0; i < steps.size(); ++i) {
@@ -148,7 +148,7 @@ std::vector<InstanceId> Revision::held_dapps() const {
 
 bool Revision::withholds_release() const {
   return step() != nullptr && step()->kind == StepKind::Handover && safeguards &&
-         std::ranges::count(safeguards->withheld, step()->instance) > 0;
+         std::ranges::contains(safeguards->withheld, step()->instance);
 }
 
 PrincipalSet Revision::returning_to(InstanceId object) const {

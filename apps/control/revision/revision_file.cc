@@ -55,7 +55,7 @@ std::optional<LostRevision> find_lost_revision(const FilePath& directory) {
   const std::vector<PastRevision> history = read_history(directory);
   if (!history.empty()) lost.number = history.back().number;
   // Only the name of an instance that `parley apply` has created contains a dot.
-  const auto was_applied = [](const auto& log) { return log.first.find('.') != std::string::npos; };
+  const auto was_applied = [](const auto& log) { return log.first.contains('.'); };
   const std::optional<ClusterRecord> cluster = read_intact_record(directory);
   lost.has_existed = (lost.seen && lost.seen->version > 0) || lost.number > 0 ||
                      (cluster && std::ranges::any_of(cluster->objects, was_applied));

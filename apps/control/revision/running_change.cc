@@ -9,7 +9,7 @@ Status excuse(Revision& revision, const std::vector<std::string>& names) {
   for (const std::string& name : names) {
     if (const std::optional<PrincipalId> node = revision.node(name)) {
       revision.excused.insert(*node);
-    } else if (std::ranges::count(revision.nodes, name, &NodeRecord::name) == 0) {
+    } else if (!std::ranges::contains(revision.nodes, name, &NodeRecord::name)) {
       return Error{ErrorCode::Configuration, "--without: expected one of " +
                                                  revision.names_of(revision.present()) +
                                                  ", found '" + name + "'"};

@@ -56,7 +56,7 @@ bool place_implied_oracle(const Revision& current, const Deployment& wanted, Doc
   }
   std::vector<PrincipalId> members;
   const auto add = [&](PrincipalId node) {
-    if (std::ranges::count(members, node) == 0) members.push_back(node);
+    if (!std::ranges::contains(members, node)) members.push_back(node);
   };
   for (const ObjectEntry& object : wanted.objects) {
     if (master_of(object, wanted) == &*oracle) std::ranges::for_each(object.membership.order, add);

@@ -70,7 +70,7 @@ ClusterJoin::ClusterJoin(JoinEnvironment& environment, const Deployment& file, P
   why_no_founder_ = rule.founding_forbidden_because;
   PrincipalSet earlier;
   for (std::uint32_t i = 0; i < file.principals.size(); ++i) {
-    if (std::ranges::count(rule.earlier_nodes, file.principals[i].name) > 0)
+    if (std::ranges::contains(rule.earlier_nodes, file.principals[i].name))
       earlier.insert(PrincipalId{i});
   }
   if (why_no_founder_.empty()) earlier_ = earlier;
@@ -387,7 +387,7 @@ bool ClusterJoin::is_other_clusters(const revision::Revision& fetched,
   if (was_removed(fetched, stored)) return false;  // Its directory is only set aside.
   const std::optional<ClusterRecord> record = read_intact_record(directory_);
   const auto is_deleted = [&](const auto& log) {
-    return std::ranges::count(fetched.deleted, InstanceId{log.second.instance}) > 0;
+    return std::ranges::contains(fetched.deleted, InstanceId{log.second.instance});
   };
   if (record && std::ranges::none_of(record->objects, is_deleted)) return false;
   if (!own.empty()) return true;

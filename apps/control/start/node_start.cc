@@ -143,7 +143,7 @@ Result<Founding> founding_rule(const Deployment& file, bool is_forced,
   if (is_forced) return Founding::Forced;
   if (!founding_forbidden_because(file).empty()) return Founding::Forbidden;
   const bool lists_all = std::ranges::all_of(keyed_nodes, [&](const std::string& name) {
-    return std::ranges::count(file.principals, name, &PrincipalEntry::name) > 0;
+    return std::ranges::contains(file.principals, name, &PrincipalEntry::name);
   });
   return lists_all && file.founding == Deployment::FoundingRule::Majority ? Founding::ByMajority
                                                                           : Founding::ByAll;
@@ -206,7 +206,7 @@ Status begin_approved_rebuilds(const FilePath& directory, const Deployment& depl
 Status erase_deleted_logs(const FilePath& directory, ClusterRecord& record,
                           const std::function<Status(const ClusterRecord::Written&)>& erase) {
   const auto is_deleted = [&](const auto& each) {
-    return std::ranges::count(record.deleted, InstanceId{each.second.instance}) > 0;
+    return std::ranges::contains(record.deleted, InstanceId{each.second.instance});
   };
   if (std::ranges::none_of(record.objects, is_deleted)) return {};
   const Result<revision::Revision> stored = latest_revision({directory});

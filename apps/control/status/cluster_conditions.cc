@@ -108,7 +108,7 @@ void add_warnings(const ClusterStatus& status, Conditions& out) {
 bool is_of_other_history(const NodeReport& report) {
   return std::ranges::any_of(report.conditions, [](const ConditionView& condition) {
     return condition.name == rule_of(ConditionKind::HistoryConflict).name &&
-           condition.detail.find("another history") != std::string::npos;
+           condition.detail.contains("another history");
   });
 }
 
@@ -117,7 +117,7 @@ bool is_of_other_history(const NodeReport& report) {
 std::vector<std::string> unlisted_callers_of(const ClusterStatus& status,
                                              const NodeReport& report) {
   std::vector<std::string> callers;
-  if (std::ranges::count(report.other_histories, unlisted_caller) == 0) return callers;
+  if (!std::ranges::contains(report.other_histories, unlisted_caller)) return callers;
   for (const NodeStatus& node : status.nodes) {
     if (node.answers() && node.report && node.report->revision > report.revision)
       callers.push_back(node.name);
@@ -297,11 +297,11 @@ bool is_foreign(const ClusterStatus& status, const NodeStatus& node) {
   // A node that does not serve reports its conflict by itself.
   if (!node.answers() || !node.report || !node.report->unready_because.empty()) return false;
   const std::vector<std::string> callers = unlisted_callers_of(status, *node.report);
-  if (std::ranges::count(callers, status.observer) > 0) return true;
+  if (std::ranges::contains(callers, status.observer)) return true;
   // An observer that does not serve may be the stray node itself.
   const auto observer = std::ranges::find(status.nodes, status.observer, &NodeStatus::name);
   return observer != status.nodes.end() && observer->state == NodeState::Ready &&
-         observer->report && std::ranges::count(observer->report->other_histories, node.name) > 0;
+         observer->report && std::ranges::contains(observer->report->other_histories, node.name);
 }
 
 Conditions cluster_conditions(const ClusterStatus& status) {

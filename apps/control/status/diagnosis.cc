@@ -35,7 +35,7 @@ class Diagnostician {
  public:
   explicit Diagnostician(const ClusterStatus& status) : status_(status) {
     for (const ConditionRule& rule : condition_rules()) {
-      if (std::ranges::count(status.conditions, rule.name, &ConditionView::name) > 0)
+      if (std::ranges::contains(status.conditions, rule.name, &ConditionView::name))
         holding_.insert(rule.kind);
     }
     for (const NodeStatus& node : status.nodes) {
@@ -80,14 +80,14 @@ class Diagnostician {
   bool has_unexplained_unready_node() const {
     return std::ranges::any_of(status_.nodes, [&](const NodeStatus& node) {
       return node.state == NodeState::Unready && !is_foreign(status_, node) &&
-             std::ranges::count(status_.conditions, node.name, &ConditionView::node) == 0;
+             !std::ranges::contains(status_.conditions, node.name, &ConditionView::node);
     });
   }
 
   bool is_explained(ConditionKind kind) const {
     if (kind == ConditionKind::NodeSilent) return down_.empty();
     if (kind == ConditionKind::NodeUnready) return !has_unexplained_unready_node();
-    if (std::ranges::count(member_symptoms, kind) > 0 &&
+    if (std::ranges::contains(member_symptoms, kind) &&
         std::ranges::any_of(member_faults, [&](ConditionKind fault) { return holds(fault); }))
       return true;
     return std::ranges::any_of(
@@ -110,7 +110,7 @@ class Diagnostician {
       } else if (cause.empty()) {
         cause = each.node + " reports: " + each.detail + '.';
         nodes.push_back(each.node);
-      } else if (std::ranges::count(nodes, each.node) == 0) {
+      } else if (!std::ranges::contains(nodes, each.node)) {
         nodes.push_back(each.node);
       }
     }

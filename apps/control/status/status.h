@@ -242,7 +242,7 @@ struct InstanceStatus {
   Caches caches{};
 
   /// NAME#NUMBER is the other instance of a handover, which clients do not depend on.
-  bool is_spare() const { return name.find('#') != std::string::npos; }
+  bool is_spare() const { return name.contains('#'); }
 };
 
 struct RouteStage {

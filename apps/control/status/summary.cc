@@ -44,7 +44,7 @@ void add_groups(std::vector<Group>& groups, const std::vector<Group>& more) {
 }
 
 bool is_trusted_about(const InstanceStatus& instance, const std::string& node) {
-  return instance.clients.empty() || std::ranges::count(instance.clients, node) > 0;
+  return instance.clients.empty() || std::ranges::contains(instance.clients, node);
 }
 
 /// The latest comparison counts. Among the reports of one, a difference counts first, and then the
@@ -199,7 +199,7 @@ void add_reported_conditions(ClusterStatus& status) {
 std::size_t unchecked_nodes(const ClusterStatus& status) {
   std::size_t known = status.nodes.size();
   for (const std::string& name : status.removed) {
-    if (std::ranges::count(status.nodes, name, &NodeStatus::name) == 0) ++known;
+    if (!std::ranges::contains(status.nodes, name, &NodeStatus::name)) ++known;
   }
   return status.nodes_total > known ? status.nodes_total - known : 0;
 }
@@ -250,7 +250,7 @@ std::string tolerance_in_words(const Tolerance& tolerance) {
 
 void summarize(ClusterStatus& status) {
   std::erase_if(status.nodes, [&](const NodeStatus& node) {
-    return !node.answers() && std::ranges::count(status.removed, node.name) > 0;
+    return !node.answers() && std::ranges::contains(status.removed, node.name);
   });
   for (NodeStatus& node : status.nodes) {
     if (!node.answers() && node.report) node.report->instances.clear();
@@ -299,7 +299,7 @@ void merge(ClusterStatus& status, ClusterStatus other) {
     if (known == status.instances.end()) status.instances.push_back(std::move(instance));
   }
   for (std::string& name : other.removed) {
-    if (std::ranges::count(status.removed, name) == 0) status.removed.push_back(std::move(name));
+    if (!std::ranges::contains(status.removed, name)) status.removed.push_back(std::move(name));
   }
   status.nodes_total = std::max(status.nodes_total, other.nodes_total);
   summarize(status);

@@ -13,11 +13,11 @@ struct MemberCount {
 
   bool has_figure() const { return view->available && view->tolerance.failures >= 0; }
   bool relies_on(const std::string& other) const {
-    return has_figure() && std::ranges::count(view->relies_on, other) > 0;
+    return has_figure() && std::ranges::contains(view->relies_on, other);
   }
   /// Whether the other node works wherever it is a member.
   bool counts(const std::string& other) const {
-    return relies_on(other) && std::ranges::count(view->partly_counted, other) == 0;
+    return relies_on(other) && !std::ranges::contains(view->partly_counted, other);
   }
   std::vector<std::string> counted() const {
     std::vector<std::string> names = view->relies_on;

@@ -29,7 +29,7 @@ void read_backup_objects(Reading& reading, TableReader& table, BackupSettings& b
     backup.objects.push_back(item.text);
     // An object with an error of its own was not added.
     if (reading.diagnostics.has_errors() ||
-        std::ranges::count(reading.deployment.objects, item.text, &ObjectEntry::name) > 0)
+        std::ranges::contains(reading.deployment.objects, item.text, &ObjectEntry::name))
       continue;
     reading.diagnostics
         .error(codes::unknown_instance, item.span, "no object is named '" + item.text + '\'')
@@ -46,7 +46,7 @@ void read_backup_nodes(Reading& reading, TableReader& table, BackupSettings& bac
     backup.nodes.push_back(reading.deployment.principals[node.value].name);
   if (nodes.empty() || reading.diagnostics.has_errors()) return;
   for (const ObjectEntry& object : reading.deployment.objects) {
-    if (!backup.objects.empty() && std::ranges::count(backup.objects, object.name) == 0) continue;
+    if (!backup.objects.empty() && !std::ranges::contains(backup.objects, object.name)) continue;
     const PrincipalSet replicas = object.membership.members | object.membership.learners;
     if (!(replicas & set_of(nodes)).empty()) continue;
     reading.diagnostics

@@ -28,7 +28,7 @@ std::string environment_value(const std::string& name) {
 Result<std::string> referenced_value(std::string_view reference) {
   const std::size_t separator = reference.find(":-");
   const std::string name{reference.substr(0, separator)};
-  if (!is_variable_name(name) || reference.find("${") != std::string_view::npos) {
+  if (!is_variable_name(name) || reference.contains("${")) {
     return Error{ErrorCode::Configuration, "expected ${NAME} or ${NAME:-default}, found '${" +
                                                std::string{reference.substr(0, 80)} + "}'"};
   }

@@ -152,7 +152,7 @@ void check_frontend_object(Reading& reading, const FrontendEntry& entry, const s
   const auto object = std::ranges::find(objects, name, &ObjectEntry::name);
   if (object == objects.end()) {
     // An object with an error of its own was not added, and [resp] reports its own.
-    const bool is_declared = std::ranges::count(reading.instances, name) > 0;
+    const bool is_declared = std::ranges::contains(reading.instances, name);
     if (entry.type != PortType::Plugin || (is_declared && reading.diagnostics.has_errors())) return;
     reading.diagnostics
         .error(codes::unknown_instance, reading.frontend_places.at(entry.name),

@@ -71,7 +71,7 @@ std::string why_references_are_idle(const RuleScope& scope, const MessageSource&
   if (source.layout == nullptr) return "only the records of a .mommie program have references";
   const std::vector<std::string> covered = covered_records(scope, source);
   for (std::size_t type = 0; type < source.layout->names.size(); ++type) {
-    if (std::ranges::count(covered, source.layout->names[type]) == 0) continue;
+    if (!std::ranges::contains(covered, source.layout->names[type])) continue;
     for (const FieldLayout& field : source.layout->records[type]) {
       if (holds_statement(field, source)) return {};
     }

@@ -91,10 +91,8 @@ bool looks_like_setting(std::string_view line) {
 /// What is probably not meant to be a part of the password. It is empty if there is nothing.
 std::string unintended_part_of(std::string_view password) {
   if (std::string blank = outer_blank_of(password); !blank.empty()) return blank;
-  if (password.find('\r') != std::string_view::npos) return "contains a carriage return";
-  if (password.find(" #") != std::string_view::npos ||
-      password.find("\t#") != std::string_view::npos)
-    return "seems to end with a comment";
+  if (password.contains('\r')) return "contains a carriage return";
+  if (password.contains(" #") || password.contains("\t#")) return "seems to end with a comment";
   if (looks_like_setting(password)) return "begins with the name of a setting";
   if (password.size() > 2 && password.find_first_of("\"'") == 0 && password.ends_with(password[0]))
     return "is in quotes";

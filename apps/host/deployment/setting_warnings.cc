@@ -169,7 +169,7 @@ class SettingsReview {
     const char* const reason = "no principal has a `resp` address";
     warn_if_set(Kind::NoEffect, "resp.tls_certificate_file", reason);
     const std::vector<FrontendEntry>& entries = frontends_of(deployment_).entries;
-    if (std::ranges::count(entries, PortType::Redis, &FrontendEntry::type) > 0) return;
+    if (std::ranges::contains(entries, PortType::Redis, &FrontendEntry::type)) return;
     for (const char* key : {"resp.clients_max", "resp.idle_timeout"})
       warn_if_set(Kind::NoEffect, key, reason);
   }
@@ -231,7 +231,7 @@ class SettingsReview {
                       "forgets what program '" + program.name + "' has stored");
     }
     for (const TopologyEntry& topology : deployment_.topologies) {
-      if (std::ranges::count(deployment_.programs, topology.name, &ProgramEntry::topology) == 0) {
+      if (!std::ranges::contains(deployment_.programs, topology.name, &ProgramEntry::topology)) {
         warn(Kind::NoEffect, topology.line.line, "[[topology]] '" + topology.name + '\'',
              "no [[program]] names it");
       }

@@ -145,14 +145,14 @@ bool TomlEditor::add_key(const TomlValue& table, const std::string& entry) {
   const std::size_t line = offset_of({last.key_span.begin.line, 1});
   // The indentation, and the leading parts of a dotted key.
   const std::string prefix = text_.substr(line, offset_of(last.key_span.begin) - line);
-  if (prefix.find('[') != std::string::npos) return false;
+  if (prefix.contains('[')) return false;
   const TomlValue* value = &last.value;
   while (!value->entries.empty() && !is_inline(*value)) value = &value->entries.back().value;
   return add_line_after(value->span.end, prefix + entry);
 }
 
 bool TomlEditor::splice(std::size_t begin, std::size_t end, std::string inserted) {
-  if (text_.find("\r\n") != std::string::npos) {
+  if (text_.contains("\r\n")) {
     for (std::size_t at = 0; (at = inserted.find('\n', at)) != std::string::npos; at += 2)
       inserted.insert(at, 1, '\r');
   }

@@ -20,7 +20,7 @@ bool has_delivered_keys(const Deployment& deployment, const PrincipalSet& nodes)
   // Generating a key for a peer also writes that peer's folder, which no bundle but its own has.
   const std::vector<std::string> keyed = keyed_nodes_of(deployment, here);
   return std::ranges::any_of(deployment.principals, [&](const PrincipalEntry& peer) {
-    return !peer.removed && (has_remote_authority || std::ranges::count(keyed, peer.name) > 0) &&
+    return !peer.removed && (has_remote_authority || std::ranges::contains(keyed, peer.name)) &&
            !std::filesystem::is_directory(keys / peer.name, ignored);
   });
 }

@@ -26,13 +26,13 @@ std::string proof_key_line(const ProofKey& key) {
 /// Why the node would not accept the key; empty if it would.
 std::string why_dropped(const Deployment& deployment, PrincipalId node, const ProofKey& key) {
   const auto names_it = [&](const AuthenticationRule& rule) {
-    return std::ranges::count(rule.mechanisms, key.mechanism, &PluginUse::name) > 0;
+    return std::ranges::contains(rule.mechanisms, key.mechanism, &PluginUse::name);
   };
   if (std::ranges::none_of(deployment.non_repudiation, names_it)) {
     return "which [[non_repudiation]] no longer accepts; keep it after the new mechanism";
   }
   KeyFolder folder = key_folder(deployment, key.mechanism, node);
-  if (key.epoch == folder.epoch || std::ranges::count(other_key_epochs(folder), key.epoch) > 0)
+  if (key.epoch == folder.epoch || std::ranges::contains(other_key_epochs(folder), key.epoch))
     return {};
   folder.epoch = key.epoch;
   if (is_retired(folder)) return {};

@@ -90,7 +90,7 @@ void add_node_count_metrics(MetricsText& out, NodeControl& control) {
   for (const std::string& name : names) {
     out.gauge("parley_node_removed",
               "1 for each node that was removed from all its objects; otherwise 0 for this node.",
-              {{"principal", name}}, std::ranges::count(cluster.removed, name) > 0 ? 1 : 0);
+              {{"principal", name}}, std::ranges::contains(cluster.removed, name) ? 1 : 0);
   }
 }
 

@@ -14,8 +14,7 @@ void DiskMonitor::follow_instances() {
   const std::vector<RepairableStore*> stores = stores_.repairable();
   durable_.clear();
   for (const InstanceRoute& route : objects_.tables().instances) {
-    const bool is_durable =
-        std::ranges::count(stores, route.store.name, &RepairableStore::name) > 0;
+    const bool is_durable = std::ranges::contains(stores, route.store.name, &RepairableStore::name);
     if (is_durable && route.hosts.contains(objects_.self())) durable_.insert(route.id);
   }
   if (stores_.reserve() != nullptr && !thread_.joinable())

@@ -59,8 +59,7 @@ std::string HostEnvironment::machine_code_of(const Plugin& plugin) const {
   if (revision::without_libraries(plugin.build) != plugin.build) return plugin.build;
   const auto read = read_plugin_file(plugin.file);
   const Bytes* const file = std::get_if<Bytes>(&read);
-  const bool is_unchanged =
-      file != nullptr && plugin.build.find(to_hex(sha256(*file).bytes)) != std::string::npos;
+  const bool is_unchanged = file != nullptr && plugin.build.contains(to_hex(sha256(*file).bytes));
   return is_unchanged ? digest_of_machine_code(*file) : plugin.build;
 }
 

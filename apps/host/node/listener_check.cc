@@ -57,7 +57,7 @@ Status check_listener(const std::string& bound, const std::string& wanted, OpenL
   const Result<std::vector<SocketAddress>> held = resolve_addresses(bound, false);
   for (const SocketAddress& each :
        has_wildcard_host(wanted) ? interfaces_under(*address) : std::vector{*address}) {
-    if (held && std::ranges::count(*held, each) > 0) continue;
+    if (held && std::ranges::contains(*held, each)) continue;
     if (Status free = try_listener(each, open); !free) return free;
   }
   return {};

@@ -24,8 +24,7 @@ std::optional<std::uint64_t> lowest_cgroup_limit(const std::filesystem::path& ro
     if (first == std::string::npos || second == std::string::npos) continue;
     const std::string controllers = line.substr(first + 1, second - first - 1);
     const bool unified = controllers.empty();
-    if (!unified && (',' + controllers + ',').find(',' + controller + ',') == std::string::npos)
-      continue;
+    if (!unified && !(',' + controllers + ',').contains(',' + controller + ',')) continue;
     const std::filesystem::path mount = root / "sys/fs/cgroup" / controllers;
     // A container sees its own group at the mount point, whatever the path says.
     std::filesystem::path group = std::filesystem::path{line.substr(second + 1)}.relative_path();

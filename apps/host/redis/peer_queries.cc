@@ -221,7 +221,7 @@ bool PeerQueries::on_frame(PrincipalId from, ByteView frame) {
     round.answers.push_back(items[0]);
     round.unconfirmed.erase(from);
     for (const PrincipalId peer : round.stopped.members()) {
-      if (std::ranges::count(items.subspan(1), number_reply(peer.value)) == 0)
+      if (!std::ranges::contains(items.subspan(1), number_reply(peer.value)))
         round.stopped.erase(peer);
     }
   }

@@ -39,7 +39,7 @@ std::string with_comment(std::string text, std::string_view prefix, const std::s
   const std::string comment = std::string{prefix} + rest;
   if (const std::size_t at = find_comment(text, prefix); at != std::string::npos)
     return text.replace(at, text.find_first_of("\r\n", at) - at, comment);
-  const char* const newline = text.find("\r\n") == std::string::npos ? "\n" : "\r\n";
+  const char* const newline = !text.contains("\r\n") ? "\n" : "\r\n";
   return text.insert(after_byte_order_mark(text), comment + newline);
 }
 

@@ -113,7 +113,7 @@ ReadSourceFile DocumentFiles::recorder(const std::filesystem::path& file,
     Result<std::string> source = read ? read(name) : read_used_file(name);
     if (!source) return source;
     const std::string folder = std::filesystem::path{name}.parent_path();
-    const bool is_absolute = name.starts_with('/') && text.find(folder) != std::string::npos;
+    const bool is_absolute = name.starts_with('/') && text.contains(folder);
     sources[relative_to_file(file, name)] = *source;
     if (is_absolute) sources[name] = *source;
     return source;

@@ -85,7 +85,7 @@ ReadSourceFile ExampleVersions::reader(const std::filesystem::path& file) const 
     if (versions.empty()) return read_used_file(name);
     if (has_run_unrecorded_) return versions.front().text;
     Result<std::string> last = last_run_.player(file)(name);
-    if (last && std::ranges::count(versions, *last, &EarlierExample::text) > 0) return last;
+    if (last && std::ranges::contains(versions, *last, &EarlierExample::text)) return last;
     return read_used_file(name);
   };
 }

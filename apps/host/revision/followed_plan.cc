@@ -52,7 +52,7 @@ InstanceNames deletable_names(const FollowedFile& file, const Revision& current)
 }
 
 bool moves_to_memory(const ChangePlan& plan, const InstanceRecord& record) {
-  return std::ranges::count(plan.losses, record.name + " is no longer stored on disk") > 0;
+  return std::ranges::contains(plan.losses, record.name + " is no longer stored on disk");
 }
 
 bool loses_data(const ChangePlan& plan, const InstanceRecord& record) {
@@ -70,7 +70,7 @@ std::optional<DocumentFiles> without_losses(const FollowedFile& file, const Revi
   DocumentFiles files{origin_comment(file), file.files.sources};
   for (const InstanceRecord& record : current.instances) {
     if (current.current(record.name) != &record || !loses_data(plan, record)) continue;
-    if (std::ranges::count(file.deletes, record.name) > 0) continue;
+    if (std::ranges::contains(file.deletes, record.name)) continue;
     const DocumentFiles running = files_of(current.documents[record.document].content);
     const TomlValue running_tree = tree_of_file(running.text);
     for (const char* kind : {"object", "program", "dapp"}) {
@@ -83,7 +83,7 @@ std::optional<DocumentFiles> without_losses(const FollowedFile& file, const Revi
       kept.push_back(record.name);
       const std::string definition = exact_text_of(*table);
       for (const auto& [path, source] : running.sources) {
-        if (definition.find(std::filesystem::path{path}.filename()) != std::string::npos ||
+        if (definition.contains(std::filesystem::path{path}.filename()) ||
             !files.sources.contains(path))
           files.sources[path] = source;
       }
@@ -144,7 +144,7 @@ ChangePlanner planner_for(std::shared_ptr<const FollowedFile> file, RevisionSour
     // An Oracle has no table that could be kept.
     for (const InstanceRecord& record : current.instances) {
       if (plan && moves_to_memory(*plan, record) &&
-          std::ranges::count(file->deletes, record.name) == 0)
+          !std::ranges::contains(file->deletes, record.name))
         return Error{ErrorCode::Configuration,
                      record.name + " would no longer be stored on disk; permit that with --delete"};
     }

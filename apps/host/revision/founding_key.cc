@@ -48,7 +48,7 @@ Result<std::string> never_founding_copy(const std::string& text) {
   if (!copy || founding_in(*copy) != Deployment::FoundingRule::Never) return copy;
   const std::string original =
       TomlEditor{text}.written_value(founding_path()).value_or(no_founding_key);
-  if (original.find('\n') != std::string::npos) return copy;  // No comment could hold it.
+  if (original.contains('\n')) return copy;  // No comment could hold it.
   return with_comment(*copy, copy_prefix, original);
 }
 

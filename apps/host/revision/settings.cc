@@ -78,7 +78,7 @@ TomlValue tree_of_file(const std::string& text) {
 SettingValues settings_of(const TomlValue& tree) {
   SettingValues values;
   for (const TomlEntry& table : tree.entries) {
-    if (table.key == "schema" || std::ranges::count(definition_tables, table.key) > 0) continue;
+    if (table.key == "schema" || std::ranges::contains(definition_tables, table.key)) continue;
     add_settings(table.value, table.key, table.key == "principals" ? 2 : 1, values);
   }
   for_each_object(tree, [&](const TomlValue& table, const std::string& key) {

@@ -21,7 +21,7 @@ Error bad_s3_setting(std::string message) {
 bool has_only_alphanumerics_and(std::string_view text, std::string_view others) {
   return std::ranges::all_of(text, [&](char each) {
     return (each >= 'a' && each <= 'z') || (each >= 'A' && each <= 'Z') ||
-           (each >= '0' && each <= '9') || others.find(each) != std::string_view::npos;
+           (each >= '0' && each <= '9') || others.contains(each);
   });
 }
 
@@ -60,7 +60,7 @@ Result<std::string> normalize_s3_address(std::string_view text) {
   const std::string prefix = address.substr(s3_scheme.size() + bucket.size()) + '/';
   const bool has_control = std::ranges::any_of(
       prefix, [](char each) { return static_cast<unsigned char>(each) < ' ' || each == '\x7f'; });
-  const auto has = [&](const char* part) { return prefix.find(part) != std::string::npos; };
+  const auto has = [&](const char* part) { return prefix.contains(part); };
   if (has_control || has("//") || has("/./") || has("/../") || prefix.size() > s3_prefix_size_max) {
     return bad_s3_setting(fmt::format(
         "expected a prefix of at most {} bytes without control characters, '//', '.' or '..'",

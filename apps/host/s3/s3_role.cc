@@ -105,7 +105,7 @@ bool is_url_of_local_agent(std::string_view url) {
   // The last three are the agents of ECS and EKS.
   constexpr std::string_view agents[] = {"localhost", "[::1]", "169.254.170.2", "169.254.170.23",
                                          "[fd00:ec2::23]"};
-  return std::ranges::count(agents, host) > 0 ||
+  return std::ranges::contains(agents, host) ||
          (host.starts_with("127.") &&
           host.find_first_not_of("0123456789.") == std::string_view::npos);
 }

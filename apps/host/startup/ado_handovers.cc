@@ -11,8 +11,7 @@ namespace {
 
 /// Null unless the object is an ADO. Only such a type has an '@' in its name.
 std::unique_ptr<Object> initial_ado(const ObjectEntry* entry) {
-  if (entry == nullptr || entry->plugins == nullptr ||
-      entry->object.name.find('@') == std::string::npos)
+  if (entry == nullptr || entry->plugins == nullptr || !entry->object.name.contains('@'))
     return nullptr;
   const ObjectFactory* const factory = entry->plugins->object(entry->object.name);
   return factory == nullptr ? nullptr : factory->create(entry->object.config);

@@ -40,7 +40,7 @@ LoadedPlugins ReloadableDeployment::load(const PluginScan& scan,
       continue;
     }
     // For a path that it has loaded before, the dynamic linker would return the old code.
-    if (!file->load_copy && std::ranges::count(files_, found.path, &LoadedFile::path) > 0) {
+    if (!file->load_copy && std::ranges::contains(files_, found.path, &LoadedFile::path)) {
       all.refusals.push_back(
           {found.path,
            {RefusalReason::ChangedSinceScan, "the file of " + key.second + " that is loaded",

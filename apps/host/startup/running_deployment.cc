@@ -256,7 +256,7 @@ Status RunningDeployment::store_started(const OpenedDeployment& opened,
   const auto started = chosen_nodes(opened.deployment, nodes);
   for (const PrincipalId node : started ? *started : std::vector<PrincipalId>{}) {
     const FilePath directory = local_file(data_dir_) / latest.nodes[node.value].name;
-    if (std::ranges::count(directories_, directory) == 0) directories_.push_back(directory);
+    if (!std::ranges::contains(directories_, directory)) directories_.push_back(directory);
     HostLog log{directory.filename()};
     if (Status raised = catch_up_directory(directory, latest, log); !raised) return raised;
   }

@@ -223,8 +223,7 @@ revision::ApplyRequest without_own_directories(revision::ApplyRequest request,
                                                const revision::Revision& current,
                                                const revision::NodeSettings& own) {
   revision::DocumentFiles files = revision::files_of(request.change.content);
-  if (current.is_first() || files.text.find(host_directories_comment) == std::string::npos)
-    return request;
+  if (current.is_first() || !files.text.contains(host_directories_comment)) return request;
   const SettingValues wanted = revision::settings_of(revision::tree_of_file(files.text));
   const TomlEditor applied{revision::files_of(current.documents.back().content).text};
   TomlEditor editor{files.text};

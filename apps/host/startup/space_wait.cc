@@ -36,9 +36,7 @@ std::uint64_t free_bytes_of_nodes(const Deployment& deployment,
 
 /// The interface of storage plugins passes on only the text of a system error.
 bool is_lack_of_disk_space(const Error& error) {
-  const auto names = [&](int number) {
-    return error.message.find(std::strerror(number)) != std::string::npos;
-  };
+  const auto names = [&](int number) { return error.message.contains(std::strerror(number)); };
   return error.code == ErrorCode::Io && (names(ENOSPC) || names(EDQUOT));
 }
 

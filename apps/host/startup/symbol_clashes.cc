@@ -22,7 +22,7 @@ bool is_allocator_symbol(std::string_view name) {
       "aligned_alloc", "calloc",         "free",    "malloc",  "malloc_usable_size",
       "memalign",      "posix_memalign", "pvalloc", "realloc", "reallocarray",
       "valloc"};
-  return std::ranges::count(functions, name) > 0;
+  return std::ranges::contains(functions, name);
 }
 
 bool looks_up_symbol(std::span<const BuildFile> files, const std::string& name) {

@@ -38,8 +38,7 @@ bool is_inert_rule(std::string_view rule) {
   const std::string name = lower_case(rule.substr(1));
   return std::ranges::any_of(absent_names, [&](const AbsentNames& row) {
     return name.starts_with(row.prefix) &&
-           row.names.find(std::string{" "}.append(name, row.prefix.size()).append(" ")) !=
-               std::string_view::npos;
+           row.names.contains(std::string{" "}.append(name, row.prefix.size()).append(" "));
   });
 }
 

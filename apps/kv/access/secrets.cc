@@ -56,9 +56,8 @@ bool words_may_hold_secret(std::span<const Word> words) {
             names_password_command(words[static_cast<std::size_t>(keys) + 3]));
   }
   if (equal_words(name, "SENTINEL")) {
-    return std::ranges::any_of(words, [](std::string_view word) {
-      return lower_case(word).find("pass") != std::string::npos;
-    });
+    return std::ranges::any_of(
+        words, [](std::string_view word) { return lower_case(word).contains("pass"); });
   }
   // Parley's own commands may carry another one at any position.
   constexpr std::string_view own_prefix = "PARLEY.";

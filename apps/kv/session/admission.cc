@@ -22,9 +22,8 @@ std::vector<std::string_view> views_of(const Words& words) {
 
 bool may_name_databases(std::string_view rules) {
   const std::string lower = lower_case(rules);
-  return std::ranges::any_of(std::array{"alldbs", "resetdbs", "db="}, [&](const char* rule) {
-    return lower.find(rule) != std::string::npos;
-  });
+  return std::ranges::any_of(std::array{"alldbs", "resetdbs", "db="},
+                             [&](const char* rule) { return lower.contains(rule); });
 }
 
 }  // namespace

@@ -200,7 +200,7 @@ void ClientTracking::remember(std::span<const std::string> words) {
   const CommandReply keys = facts_.commands.ask_empty(question);
   for (const CommandReply& key : items_in(keys)) host_.tracker.remember(client_, text_in(key));
   // The keys are too many to list, so the reply must not stay cached.
-  if (error_in(keys).find("exceeds") != std::string_view::npos) host_.tracker.on_all_changed(0);
+  if (error_in(keys).contains("exceeds")) host_.tracker.on_all_changed(0);
 }
 
 void ClientTracking::send_invalidations() {

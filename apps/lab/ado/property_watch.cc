@@ -104,7 +104,7 @@ bool AdoPropertyWatch::on_decided(const NodeOutput::Decided& decided) {
   for (auto& [caller, client] : clients_) {
     if (client.step == nullptr || client.object != decided.instance) continue;
     // Every method has its CALLER among its bytes.
-    if (text_of(decided.value).find(caller) != std::string_view::npos) {
+    if (text_of(decided.value).contains(caller)) {
       client.may_have_passed = true;
     }
   }

@@ -148,7 +148,7 @@ void ChangeOperator::renew_damaged() {
   std::vector<std::string> names;
   for (const revision::InstanceRecord& each : run_.latest.instances) {
     const auto has_lost = [&](PrincipalId node) {
-      return std::ranges::count(run_.nodes.control(node).losses().objects_to_renew(), each.id) > 0;
+      return std::ranges::contains(run_.nodes.control(node).losses().objects_to_renew(), each.id);
     };
     if (std::ranges::any_of(run_.nodes.running(), has_lost)) names.push_back(each.name);
   }

@@ -49,10 +49,10 @@ void add_members(Deployment& all, const ProgramEntry& program, const Deployment&
                        program.program.config.group(components_constant),
                    {});
   for (const Wire& wire : program.wires) {
-    if (std::ranges::count(combined.wires, wire.to, &Wire::to) == 0) combined.wires.push_back(wire);
+    if (!std::ranges::contains(combined.wires, wire.to, &Wire::to)) combined.wires.push_back(wire);
   }
   for (ObjectEntry& oracle : all.objects) {
-    if (std::ranges::count(program.wires, oracle.instance, &Wire::to) > 0)
+    if (std::ranges::contains(program.wires, oracle.instance, &Wire::to))
       oracle.standby |= next.object(oracle.instance)->hosts() - oracle.hosts();
   }
 }

@@ -31,7 +31,7 @@ DAppCalls::DAppCalls(RunContext& run, const HandoverWatch& watch) : run_(run), w
       Version version{dapp.factory->code_digest(), {}};
       for (const DAppEntry::Part& part : dapp.parts) {
         for (const ObjectEntry& object : contents->deployment.objects) {
-          if (std::ranges::count(part.objects, object.name) > 0)
+          if (std::ranges::contains(part.objects, object.name))
             version.second[object.name] = object.object.name;
         }
       }

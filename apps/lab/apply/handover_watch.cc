@@ -111,8 +111,8 @@ std::optional<Violation> HandoverWatch::on_erased(InstanceId instance, const Tab
   ++erasures_;
   const Instance& erased = found->second;
   if (erased.stage >= HandoverStage::Moved ||
-      std::ranges::count(running.deployment.objects, erased.entry->object_id(),
-                         &ObjectEntry::object_id) == 0)
+      !std::ranges::contains(running.deployment.objects, erased.entry->object_id(),
+                             &ObjectEntry::object_id))
     return std::nullopt;
   return Violation{"copy_kept",
                    "expected " + erased.label() +

@@ -41,8 +41,8 @@ bool is_between_parts(const revision::Revision& revision) {
   const auto done = std::span{revision.steps}.first(revision.steps_done);
   const auto hold = std::ranges::find(done, revision::StepKind::Hold, &revision::PlanStep::kind);
   return revision.step() != nullptr && revision.step()->kind == revision::StepKind::Handover &&
-         std::ranges::count(hold, done.end(), revision::StepKind::Handover,
-                            &revision::PlanStep::kind) > 0;
+         std::ranges::contains(hold, done.end(), revision::StepKind::Handover,
+                               &revision::PlanStep::kind);
 }
 
 std::string crash_note(std::string_view step) {

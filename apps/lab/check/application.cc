@@ -102,11 +102,11 @@ void ApplicationTest::list_properties(Report& report, bool is_final) const {
   const bool is_complete = is_final && report.complete();
   const auto verdict_of = [&](const Property& property) {
     if (property.kind == PropertyKind::Sometimes) {
-      if (is_final && std::ranges::count(report.never_happened, &property) == 0)
+      if (is_final && !std::ranges::contains(report.never_happened, &property))
         return Verdict::Holds;
       return is_complete ? Verdict::Violated : Verdict::Undecided;
     }
-    if (std::ranges::count(report.violations, &property, &Violation::property) > 0)
+    if (std::ranges::contains(report.violations, &property, &Violation::property))
       return Verdict::Violated;
     return is_complete ? Verdict::Holds : Verdict::Undecided;
   };

@@ -125,7 +125,7 @@ std::string PluginBuild::name() const {
 
 PluginBuild PluginBuild::named(std::string_view name) {
   return {static_cast<std::uint8_t>(std::stoul(std::string{name})), name.ends_with('x'),
-          name.find('e') != std::string_view::npos};
+          name.contains('e')};
 }
 
 }  // namespace parley

@@ -5,7 +5,7 @@ namespace parley {
 namespace {
 
 bool uses_tls(const Deployment& file) {
-  return std::ranges::count(file.links, LinkKind::Tls, &LinkRule::kind) > 0;
+  return std::ranges::contains(file.links, LinkKind::Tls, &LinkRule::kind);
 }
 
 }  // namespace

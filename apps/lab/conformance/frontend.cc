@@ -183,7 +183,7 @@ void check_failing_request(const FrontendSubject& subject, bool writes, CallResu
   const auto sent = [&] { return "the client has got " + quoted_bytes(view_of(client.output)); };
   if (writes) {
     breaches.check(rule_calls,
-                   std::ranges::count(host.calls, false, &RecordingHost::Call::reads) > 0, steps,
+                   std::ranges::contains(host.calls, false, &RecordingHost::Call::reads), steps,
                    "it has made no such call");
     breaches.check(rule_waits, !has_succeeded(), steps, sent);
   }

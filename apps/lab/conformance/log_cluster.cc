@@ -187,7 +187,7 @@ std::string LogCluster::perform(PrincipalId id, Effect& effect) {
     work_ += record.size() / bytes_per_work;
     nodes_.at(id.value).disk.records.push_back({node(id).stored().last_record, to_bytes(record)});
   } else if (const auto* const note = std::get_if<Note>(&effect)) {
-    if (std::ranges::count(runner_notes::broken_log_rules, note->declaration) > 0)
+    if (std::ranges::contains(runner_notes::broken_log_rules, note->declaration))
       ledger_.report(log_rules::preconditions, member_text(id) + ": " + note->declaration->help);
   } else if (const auto* const output = std::get_if<Output>(&effect)) {
     return hear(id, *output);

@@ -139,7 +139,7 @@ std::vector<CheckTally> ProtocolWatch::tallies() const {
                      .unit = leads_to ? "stable state" : "state",
                      .why_not = "the hierarchy never became stable",
                      .runs_reached = reached_.contains(i) ? 1U : 0U};
-    if (std::ranges::count(obligations_, i, &checks::Obligation::property) > 0) {
+    if (std::ranges::contains(obligations_, i, &checks::Obligation::property)) {
       tally.remarks["the run ended before the consequence held"] = 1;
     }
     all.push_back(std::move(tally));

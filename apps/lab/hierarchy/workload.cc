@@ -25,8 +25,8 @@ std::uint64_t sole_number(const checks::Checks& checks, const checks::Call& call
 }  // namespace
 
 bool ProtocolWorkload::gives(const checks::Checks& checks, std::uint32_t method) {
-  return std::ranges::count(checks.feeds, method, &checks::Feed::method) > 0 ||
-         std::ranges::count(checks.reactions, method, &checks::Reaction::input) > 0;
+  return std::ranges::contains(checks.feeds, method, &checks::Feed::method) ||
+         std::ranges::contains(checks.reactions, method, &checks::Reaction::input);
 }
 
 ProtocolWorkload::Input ProtocolWorkload::fed(const checks::Feed& feed, std::uint32_t component,
@@ -77,7 +77,7 @@ ProtocolWorkload::Inputs ProtocolWorkload::on_started(std::uint32_t component, P
 
 void ProtocolWorkload::on_inputs(std::span<const checks::Call> inputs) {
   if (inputs.empty()) return;
-  if (std::ranges::count(checks_->feeds, inputs.back().method, &checks::Feed::method) == 0) return;
+  if (!std::ranges::contains(checks_->feeds, inputs.back().method, &checks::Feed::method)) return;
   numbers_ = std::max(numbers_, sole_number(*checks_, inputs.back()));
 }
 
@@ -97,7 +97,7 @@ ProtocolWorkload::Inputs ProtocolWorkload::on_output(const checks::Call& output,
     Sent& sent = sent_[answer.component][answer.method];
     if (const std::uint64_t number = sole_number(*checks_, answer); number != 0) {
       sent.numbers.insert(number);
-    } else if (std::ranges::count(sent.others, inputs.back().arguments) == 0) {
+    } else if (!std::ranges::contains(sent.others, inputs.back().arguments)) {
       sent.others.push_back(inputs.back().arguments);
     }
   }

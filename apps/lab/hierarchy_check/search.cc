@@ -43,8 +43,8 @@ class HierarchySearch {
         progress_(progress),
         model_(protocol, test),
         observer_(model_.observer()),
-        keeps_edges_(std::ranges::count(checks_.program.properties, PropertyKind::LeadsTo,
-                                        &mommie::Property::kind) > 0) {
+        keeps_edges_(std::ranges::contains(checks_.program.properties, PropertyKind::LeadsTo,
+                                           &mommie::Property::kind)) {
     for (std::size_t kind = 0; kind < Step::kinds; ++kind) {
       report_.actions.push_back({name_of(static_cast<Step::Kind>(kind))});
     }
@@ -236,7 +236,7 @@ class HierarchySearch {
              const std::function<std::string(const Observation& last)>& describe) {
     const Progress progress = check_progress(graph_, observer_, debts);
     std::vector<const mommie::Property*>& cut = report_.cut_by_bound;
-    if (progress.is_cut && std::ranges::count(cut, &property) == 0) cut.push_back(&property);
+    if (progress.is_cut && !std::ranges::contains(cut, &property)) cut.push_back(&property);
     if (!progress.counterexample) return;
     auto [path, loop] = *progress.counterexample;
     Violation violation{.fault = Fault::Promise, .property = &property};

@@ -24,7 +24,7 @@ class RecordParser {
 
   ParsedRecord parse_map() {
     std::vector<RecordMember> members;
-    if (edn_ && next() == '#' && rest_.find('{') != std::string_view::npos) take_token();
+    if (edn_ && next() == '#' && rest_.contains('{')) take_token();
     skip_blanks();
     if (expect('{', expected_event)) parse_members(0, members);
     if (fault_) return *std::move(fault_);

@@ -74,8 +74,7 @@ void remove_member(ScenarioRun& run) {
   if (run.has_master()) run.sleep(settling_time);
   const std::string value = "<needs a second disk>";
   if (run.call(run.layout().ports().front(), {"SET", "alone", value}, brief_patience).succeeded() &&
-      remaining.size() == 2 &&
-      run.cluster().stored_bytes(leaver).find(value) == std::string::npos) {
+      remaining.size() == 2 && !run.cluster().stored_bytes(leaver).contains(value)) {
     run.decide(Verdict::Wrong, "a write was acknowledged that only one disk holds");
   }
   run.start({remaining.back()});

@@ -17,9 +17,8 @@ std::string abridged(std::string_view text) {
 
 /// Tells Parley's refusals from its other errors.
 bool states_a_limit(std::string_view message) {
-  return std::ranges::any_of(
-      std::array{"not support", "must not vote", "exceeds maximum"},
-      [&](const char* phrase) { return message.find(phrase) != std::string_view::npos; });
+  return std::ranges::any_of(std::array{"not support", "must not vote", "exceeds maximum"},
+                             [&](const char* phrase) { return message.contains(phrase); });
 }
 
 std::string node_names(const Nodes& nodes) {
@@ -263,8 +262,8 @@ void ScenarioRun::expect_no_stale_read() {
 void ScenarioRun::expect_on_disk(NodeIndex node) {
   const auto has_all = [&] {
     const std::string disk = cluster_.stored_bytes(node);
-    return std::ranges::all_of(
-        written_, [&](const auto& write) { return disk.find(write.second) != std::string::npos; });
+    return std::ranges::all_of(written_,
+                               [&](const auto& write) { return disk.contains(write.second); });
   };
   if (!eventually(has_all))
     decide(Verdict::Fails, node_name(node) + " is ready, but its disk lacks writes that it missed");

@@ -53,7 +53,7 @@ class AdviceFollower final : public Workload {
 
  private:
   static bool says(const std::string& message, std::string_view words) {
-    return message.find(words) != std::string::npos;
+    return message.contains(words);
   }
 
   void later(PrincipalId node, SimulatedHosts::Task task) {

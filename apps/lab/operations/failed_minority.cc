@@ -178,7 +178,7 @@ class FailedMinority final : public Workload {
                                         ? run_.hosts.service(node).replica(object.instance)
                                         : nullptr;
       if (replica == nullptr) continue;
-      if (std::ranges::count(markers_.find_in(object, *replica), false) == 0) return true;
+      if (!std::ranges::contains(markers_.find_in(object, *replica), false)) return true;
       shows_replica = true;
     }
     return !shows_replica && run_.storage.not_voting(run_.faulty).empty();

@@ -55,7 +55,7 @@ void act_as_user(RedisWorkload& workload, const std::string& user) {
 }
 
 bool has_received(const SimulatedClient& listener, std::string_view payload) {
-  return std::ranges::count(listener.messages(), payload) > 0;
+  return std::ranges::contains(listener.messages(), payload);
 }
 
 void expect_invalidation(RedisWorkload& workload, const std::string& key,

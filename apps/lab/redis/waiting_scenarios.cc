@@ -78,7 +78,7 @@ class WorkerRound : public std::enable_shared_from_this<WorkerRound> {
   bool was_there(const std::string& job, const Exchange& pop, const Words& left) const {
     const Exchange& push = pushes_.at(job);
     const auto takes_it_later = [&](const Exchange& other) {
-      return other.sent > pop.ended && std::ranges::count(other.replies[0].texts, job) > 0;
+      return other.sent > pop.ended && std::ranges::contains(other.replies[0].texts, job);
     };
     // A pop without a result may have held the job until its node returned it.
     const auto may_hold_it = [&](const Exchange& other) {
@@ -86,7 +86,7 @@ class WorkerRound : public std::enable_shared_from_this<WorkerRound> {
     };
     return push.replies.back().succeeded() && push.ended < pop.sent &&
            std::ranges::none_of(pops_, may_hold_it) &&
-           (std::ranges::count(left, job) > 0 || std::ranges::any_of(pops_, takes_it_later));
+           (std::ranges::contains(left, job) || std::ranges::any_of(pops_, takes_it_later));
   }
 
   void check_timeouts(const Words& left) const {
@@ -209,7 +209,7 @@ class SubscriberRound : public std::enable_shared_from_this<SubscriberRound> {
     for (std::size_t i = 0; i < published_.size(); ++i) {
       const std::string message(1, static_cast<char>('a' + i));
       if (published_[i].sent > subscription_.ended && published_[i].replies.back().succeeded() &&
-          std::ranges::count(subscriber_->messages(), message) == 0)
+          !std::ranges::contains(subscriber_->messages(), message))
         return true;
     }
     return false;
@@ -235,11 +235,10 @@ class SubscriberRound : public std::enable_shared_from_this<SubscriberRound> {
     std::string received;
     for (const std::string& message : subscriber_->messages()) {
       received += message;
-      workload_.expect(RedisCheck::MessageDurable, log.find(message) != std::string_view::npos,
-                       [&] {
-                         return "message " + message + " on " + channel_ +
-                                " was delivered, but its transaction never took effect";
-                       });
+      workload_.expect(RedisCheck::MessageDurable, log.contains(message), [&] {
+        return "message " + message + " on " + channel_ +
+               " was delivered, but its transaction never took effect";
+      });
       const Exchange& publication = publication_of(message.front());
       const bool is_old =
           publication.replies.back().succeeded() && publication.ended < subscription_.sent;

@@ -13,7 +13,7 @@ Plan directly_called(const RunContext& run) {
   Plan plan = run.plan;
   std::erase_if(plan.workloads, [&](const WorkloadPlan& workload) {
     return run.script != nullptr &&
-           std::ranges::count(run.tables.deployment.dapps, workload.object, &DAppEntry::name) == 0;
+           !std::ranges::contains(run.tables.deployment.dapps, workload.object, &DAppEntry::name);
   });
   return plan;
 }

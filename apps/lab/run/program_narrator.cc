@@ -120,7 +120,7 @@ std::string ProgramNarrator::matched_text(const mommie::Pattern& clause,
     const mommie::Value record = mommie::decode(
         program_.program(), {.kind = mommie::TypeKind::Record, .index = clause.record}, in);
     for (std::uint32_t i = 0; i < fields.size() && in.finished(); ++i) {
-      if (std::ranges::count(clause.any_fields, i) > 0) continue;
+      if (std::ranges::contains(clause.any_fields, i)) continue;
       fields[i] =
           mommie::words_of(program_.vocabulary(), declared.fields[i].type, record.list()[i]);
     }

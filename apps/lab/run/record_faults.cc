@@ -179,9 +179,7 @@ class RecordFaults final : public Workload {
 
   /// The operator has a backup of each record for when the condition of the advice does not hold.
   void follow_advice(PrincipalId node, const std::string& message) {
-    const auto says = [&](std::string_view words) {
-      return message.find(words) != std::string::npos;
-    };
+    const auto says = [&](std::string_view words) { return message.contains(words); };
     const bool has_same_code = run_.script == nullptr && !run_.plan.has(FaultClass::RebuiltPlugin);
     for (auto injury = injuries_[node].rbegin(); injury != injuries_[node].rend(); ++injury) {
       const records::Record& record = injury->record;

@@ -106,7 +106,7 @@ bool StorageFaults::inject(FaultClass fault, PrincipalId node, Prng& prng) {
   const bool only_peers_know =
       disk.loss() == DataLoss::None ||
       (disk.loss() == DataLoss::LastAppend && !tables.deployment.isolates_loss &&
-       std::ranges::count(objects, OnDataLoss::Refuse, &InstanceRoute::on_data_loss) > 0);
+       std::ranges::contains(objects, OnDataLoss::Refuse, &InstanceRoute::on_data_loss));
   if (only_peers_know && witnesses_of(node, disk).members() != peers_of(tables, node)) return false;
   replace(node, std::move(disk));
   return true;

@@ -239,7 +239,7 @@ bool Adversary::fire_timers() {
   for (const auto& [node, timer] : *chosen) {
     if (!nodes.contains(node)) continue;
     execution_.perform({Action::Kind::Timeout, {node}, timer.value});
-    if (std::ranges::count(execution_.node(node).timers(), timer) > 0) {
+    if (std::ranges::contains(execution_.node(node).timers(), timer)) {
       position_.retries.emplace(node, timer);
     } else {
       position_.retries.erase({node, timer});

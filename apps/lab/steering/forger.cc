@@ -28,7 +28,7 @@ void Forger::catch_up() {
     const Statement& statement = *execution_.messages()[observed_].statement;
     if (!is_known(statement)) continue;
     if (is_proposal(context_, statement) &&
-        std::ranges::count(proposal_types_, statement.record.type) == 0) {
+        !std::ranges::contains(proposal_types_, statement.record.type)) {
       proposal_types_.push_back(statement.record.type);
     }
     records_.observe(statement.record);
@@ -105,7 +105,7 @@ std::optional<Statement> Forger::invent(PrincipalId issuer, NodeId victim) {
   const std::vector<PatternShape>& patterns = copy.role().shape().patterns;
   std::vector<StatementType> types;
   for (const PatternShape& pattern : patterns) {
-    if (std::ranges::count(types, pattern.type) == 0) types.push_back(pattern.type);
+    if (!std::ranges::contains(types, pattern.type)) types.push_back(pattern.type);
   }
   std::optional<Statement> vote;
   for (int tries = 0; tries < invented_types_max && !types.empty(); ++tries) {

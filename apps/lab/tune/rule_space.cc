@@ -113,7 +113,7 @@ class StageOptions {
         "escalate_after = " + json_quoted(duration_text(std::max<Duration>(50ms, 12 * longest)));
     if (tables.deployment.object(instance.id) != nullptr) {
       target_ = ", target = \"leader\"";
-    } else if (program_source().find("DEFINE PRIMARY") != std::string_view::npos) {
+    } else if (program_source().contains("DEFINE PRIMARY")) {
       target_ = ", target = \"PRIMARY\"";
     }
   }

@@ -188,7 +188,7 @@ std::optional<Violation> ProgramChecks::undefined_in(
     const bool is_of_body = noted.note.declaration == &program_notes::undefined;
     if (!is_of_body && noted.note.declaration != &undefined_condition_note) continue;
     // A monitor reports a body together with the state.
-    if (is_of_body && std::ranges::count(watched_, noted.instance, &Watched::id) > 0) continue;
+    if (is_of_body && std::ranges::contains(watched_, noted.instance, &Watched::id)) continue;
     const InstanceRoute* const route = tables_.instance(noted.instance);
     const CheckedProgram* program = route == nullptr ? nullptr : programs_.find(route->name);
     if (program == nullptr || !program->members().contains(node)) continue;

@@ -45,10 +45,10 @@ std::vector<std::string_view> split_call(std::string_view text) {
         if (c == '\\' && end + 1 < text.size()) ++end;
         continue;
       }
-      if (std::string_view{"([{<"}.find(c) != std::string_view::npos) ++depth;
+      if (std::string_view{"([{<"}.contains(c)) ++depth;
       const bool is_arrow = c == '>' && end > 0 && text[end - 1] == '-';
-      if (std::string_view{")]}>"}.find(c) != std::string_view::npos && !is_arrow) --depth;
-      if (depth <= 0 && call_spaces.find(c) != std::string_view::npos) break;
+      if (std::string_view{")]}>"}.contains(c) && !is_arrow) --depth;
+      if (depth <= 0 && call_spaces.contains(c)) break;
     }
     words.push_back(text.substr(0, end));
     text.remove_prefix(end);

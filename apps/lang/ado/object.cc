@@ -165,7 +165,7 @@ Result<CompiledObject> compile_object(const SourceText& source, const std::strin
   std::string message = "expected " + listed(declared);
   if (!name.empty()) message += ", found '" + printable(name.substr(0, 80)) + '\'';
   for (const Diagnostic& problem : problems.sorted()) {
-    if (problem.severity != Severity::Error || name.find('[') == std::string::npos) continue;
+    if (problem.severity != Severity::Error || !name.contains('[')) continue;
     message.append(": ").append(problem.message);
     break;
   }
@@ -235,7 +235,7 @@ Result<Bytes> ObjectDefinition::convert(ByteView snapshot) const {
       return refuse(has + "' with another type than " + mommie::type_text(program, found->type));
     }
     const auto position = static_cast<std::size_t>(found - variables().begin());
-    if (std::ranges::count(order, position) > 0) in.fail();
+    if (std::ranges::contains(order, position)) in.fail();
     order.push_back(position);
   }
   Bytes initial;

@@ -70,7 +70,7 @@ class ObjectDefinition {
 
 /// Whether the name of an object's type is the identity of an ADO. No plugin has such a name.
 inline bool is_identity(std::string_view type) {
-  return type.find('@') != std::string_view::npos;
+  return type.contains('@');
 }
 
 class AdoFactory final : public ObjectFactory {

@@ -245,7 +245,7 @@ bool ModelShape::has_sites(std::uint32_t record) const {
 }
 
 bool ModelShape::is_audited(std::uint32_t record) const {
-  return std::ranges::count(carriers[record], nowhere, &Carrier::proof) > 0;
+  return std::ranges::contains(carriers[record], nowhere, &Carrier::proof);
 }
 
 std::optional<std::uint32_t> ModelShape::site_of(const Statement& publish) const {

@@ -36,7 +36,7 @@ bool reads_only_constants(const Program& program, const Expr& whole, bool is_cal
                              Op::External, Op::Choose,   Op::Faulty,     Op::Happened};
   bool is_constant = true;
   for_each_expression(whole, [&](const Expr& part) {
-    is_constant = is_constant && std::ranges::count(of_state, part.op) == 0 &&
+    is_constant = is_constant && !std::ranges::contains(of_state, part.op) &&
                   part.patterns.empty() && (is_called || part.op != Op::Local) &&
                   (part.op != Op::Definition ||
                    reads_only_constants(program, called_definition(program, part).value, true));

@@ -71,7 +71,7 @@ std::string change_of_types(const Program& earlier, const Program& present, bool
 const Transition* first_only_in(const Role& role, const Role& other) {
   const auto found = std::ranges::find_if(role.transitions, [&](const Transition& each) {
     return each.trigger == TriggerForm::Statements &&
-           std::ranges::count(other.transitions, each.name, &Transition::name) == 0;
+           !std::ranges::contains(other.transitions, each.name, &Transition::name);
   });
   return found == role.transitions.end() ? nullptr : &*found;
 }

@@ -39,7 +39,7 @@ class ModelPrinter {
     if (position != initial_step) result.before = lines(encoding_.before, false);
     result.after = lines(step.after, position == initial_step);
     std::erase_if(result.after, [&](const std::string& line) {
-      return std::ranges::count(result.before, line) > 0;
+      return std::ranges::contains(result.before, line);
     });
     return result;
   }

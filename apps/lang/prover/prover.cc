@@ -38,7 +38,7 @@ std::vector<std::uint32_t> selected_properties(const Program& program,
     for (std::uint32_t i = 0; i < program.properties.size(); ++i) {
       const Property& one = program.properties[i];
       const bool is_safety = one.kind == PropertyKind::Invariant || one.kind == PropertyKind::Step;
-      const bool is_wanted = is_lemma || names.empty() || std::ranges::count(names, one.name) > 0;
+      const bool is_wanted = is_lemma || names.empty() || std::ranges::contains(names, one.name);
       if (is_safety && is_wanted && one.is_lemma == is_lemma) result.push_back(i);
     }
   }
@@ -341,7 +341,7 @@ class Prover {
     std::vector<std::uint32_t> helpers = report_.properties;
     if (property == nowhere || program_.properties[property].hints.empty()) return helpers;
     std::erase_if(helpers, [&](std::uint32_t one) {
-      return one != property && std::ranges::count(program_.properties[property].hints, one) == 0;
+      return one != property && !std::ranges::contains(program_.properties[property].hints, one);
     });
     return helpers;
   }

@@ -49,8 +49,8 @@ std::vector<Answer> Solver::ask(const Query& query, const Effort& effort,
       answer = line == "sat" ? Answer::Satisfiable : Answer::Unsatisfiable;
     } else if (line != "unknown") {
       // After any other line, the answers may no longer correspond to the cases.
-      const bool is_limit = line.empty() || line.find("resource limit") != std::string_view::npos ||
-                            line.find("canceled") != std::string_view::npos;
+      const bool is_limit =
+          line.empty() || line.contains("resource limit") || line.contains("canceled");
       has_abandoned_query_ |= line.empty();
       if (!is_limit) failure_ = "the solver answered: " + std::string{line};
       return answers;

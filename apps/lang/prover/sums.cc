@@ -47,7 +47,7 @@ void add_scalars(const Symbolic& value, Terms& scalars) {
 /// Visits each operation between a family's only variable and a term over the free variables.
 void for_each_use(const Symbolic& map, const Terms& free,
                   const std::function<void(const Term& use, const Term& other)>& visit) {
-  const auto is_free = [&](const Term& one) { return std::ranges::count(free, one) > 0; };
+  const auto is_free = [&](const Term& one) { return std::ranges::contains(free, one); };
   for (const Family& family : map.families) {
     if (family.variables.size() != 1) continue;
     const auto look = [&](const Term& use) {

@@ -224,7 +224,7 @@ void Connection::read_reply() {
   }
   const Verdict verdict = verdict_of(reply_);
   // A node without a password says so, which lets clients get theirs before the nodes do.
-  if (verdict == Verdict::Done || reply_.find("without any password") != std::string::npos) {
+  if (verdict == Verdict::Done || reply_.contains("without any password")) {
     if (outage_choice_ == OutageChoice::Unsent) {
       // An error tells whether the request was applied, and a closed connection does not.
       outage_choice_ = OutageChoice::Sent;

@@ -24,7 +24,7 @@ ReplyItem read_item(std::string_view bytes) {
   using enum ReplyScanner::Progress;
   if (bytes.empty()) return {Incomplete};
   const char type = bytes.front();
-  if (std::string_view{"+-:$*"}.find(type) == std::string_view::npos) return {Malformed};
+  if (!std::string_view{"+-:$*"}.contains(type)) return {Malformed};
   const std::size_t end = bytes.find("\r\n");
   if (end == std::string_view::npos) {
     return {bytes.size() > reply_line_bytes_max ? Malformed : Incomplete};

@@ -131,7 +131,7 @@ class ProcessCluster final : public Cluster {
   bool leads(NodeIndex node) override {
     const Result<HttpAnswer> metrics = get(node, "/metrics");
     const std::string line = std::string{"\nparley_is_leader{instance=\""} + store_object + "\"} 1";
-    return metrics && metrics->body.find(line) != std::string::npos;
+    return metrics && metrics->body.contains(line);
   }
 
   std::shared_ptr<Stream> connect(NodeIndex node) override {

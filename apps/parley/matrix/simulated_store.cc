@@ -212,7 +212,7 @@ class SimulatedStore final : public Cluster, private ClusterObserver {
     ObjectService& service = hosts_.service(node);
     changers_.try_emplace(node, service.driver(), service.tables(),
                           cluster_.control(node).health().progress());
-    if (std::ranges::count(store_.layout.ports(), node.value) == 0) return;
+    if (!std::ranges::contains(store_.layout.ports(), node.value)) return;
     const RespSettings& settings = resp_of(tables_.deployment);
     ports_.try_emplace(node, service, service.serving(object_), settings.request_timeout,
                        prng_.next(), [](const Words&, bool) {});

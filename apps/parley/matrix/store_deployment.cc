@@ -75,7 +75,7 @@ fs::path StoreDeployment::write(const std::string& name) const {
     const NodeAddresses at = addresses.empty() ? unused_addresses(node) : addresses.at(node);
     out << fmt::format(R"({} = {{ address = "{}", metrics = "{}")", node_name(node), at.link,
                        at.http);
-    if (std::ranges::count(layout.ports(), node) > 0) out << ", resp = " << json_quoted(at.resp);
+    if (std::ranges::contains(layout.ports(), node)) out << ", resp = " << json_quoted(at.resp);
     out << " }\n";
   }
   Words members;

@@ -28,7 +28,7 @@ Result<AppendOnlyFiles> read_manifest(const std::filesystem::path& manifest) {
     const std::string& name = fields["file"];
     const std::string& type = fields["type"];
     if (type == "h") continue;
-    if (name.empty() || name.find('/') != std::string::npos || (type != "b" && type != "i")) {
+    if (name.empty() || name.contains('/') || (type != "b" && type != "i")) {
       return Error{
           ErrorCode::BadSource,
           manifest.string() + ": expected a file and its type, found " + quoted_word(line)};

@@ -32,7 +32,7 @@ bool may_change_groups(const std::string& command) {
   const std::string_view name = std::string_view{command}.substr(0, command.find('|'));
   constexpr std::array<std::string_view, 9> others{
       "xadd", "xdel", "xinfo", "xlen", "xpending", "xrange", "xread", "xrevrange", "xtrim"};
-  return name.starts_with('x') && std::ranges::count(others, name) == 0;
+  return name.starts_with('x') && !std::ranges::contains(others, name);
 }
 
 }  // namespace

@@ -159,8 +159,7 @@ CommandReply ClusterCopy::commit(std::span<const RedisWrite> commands) {
   for (;; std::this_thread::sleep_for(1s)) {
     const CallReply reply = client_.call(request);
     if (std::string_view bytes = reply.resp; reply.ok()) return take_reply(bytes);
-    if (reply.status != CallStatus::Unknown ||
-        reply.error.find("no longer remembers") != std::string::npos)
+    if (reply.status != CallStatus::Unknown || reply.error.contains("no longer remembers"))
       return resp::failure(reply.error);
     fmt::print(stderr, "waiting for the cluster: {}\n", reply.error);
   }

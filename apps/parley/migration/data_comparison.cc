@@ -352,7 +352,7 @@ void DataComparer::postpone(const std::string& key, const KeyContent& theirs,
   if (sent != ours && sent.error.empty() && ours.error.empty() && !sent.is_expiring() &&
       !ours.is_expiring())
     damaged_[named] = fmt::format("{} {}", key_description(named), difference_between(sent, ours));
-  if (theirs.error.find(": NOPERM") != std::string::npos)
+  if (theirs.error.contains(": NOPERM"))
     forbidden_[named] = key_description(named) + " cannot be read at the source";
   const auto copied = copied_.find(named);
   const bool was_copied = copied != copied_.end() && copied->second == theirs.fingerprint();
@@ -373,7 +373,7 @@ void DataComparer::report(const std::string& key, const KeyContent& theirs,
     source_[source_.shard_of(key)].fail(ErrorCode::Unavailable, name + ": " + theirs.error);
   if (!ours.error.empty()) cluster_->fail(ErrorCode::Unavailable, name + ": " + ours.error);
   std::string line = fmt::format("{} {}", name, difference_between(theirs, ours));
-  if (std::ranges::count(result_->differences, line) == 0)
+  if (!std::ranges::contains(result_->differences, line))
     result_->differences.push_back(std::move(line));
 }
 

@@ -43,8 +43,7 @@ void add_part_name(KeyParts& parts, std::string_view type, const std::string& wo
     parts.names.insert(word);
   } else if (word.find_first_not_of("0123456789-") == std::string::npos) {
     const auto [ms, sequence] = stream_id_of(word);
-    parts.names.insert(
-        fmt::format("{}-{}", ms, word.find('-') == std::string::npos ? 0 : sequence));
+    parts.names.insert(fmt::format("{}-{}", ms, !word.contains('-') ? 0 : sequence));
   }
 }
 
@@ -160,7 +159,7 @@ std::optional<KeyParts> parts_written_by(RedisMirror& mirror, const RedisWrite& 
                                          std::int64_t head) {
   const Words& words = write.words;
   KeyParts parts{.head = head};
-  if (std::ranges::count(deadline_writes, std::string_view{words[0]}) > 0) return parts;
+  if (std::ranges::contains(deadline_writes, std::string_view{words[0]})) return parts;
   if (type == "string" || type == "list") {
     const std::int64_t length =
         leading_number(reply_string(mirror.run({write.database, {length_command_of(type), key}})));

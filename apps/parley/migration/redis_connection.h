@@ -31,7 +31,7 @@ struct RedisAddress {
 
   /// Another server with the same credentials.
   RedisAddress at(const std::string& host, const std::string& port) const {
-    const bool is_ipv6 = host.find(':') != std::string::npos;
+    const bool is_ipv6 = host.contains(':');
     RedisAddress other = *this;
     other.place = (is_ipv6 ? '[' + host + ']' : host) + ':' + port;
     return other;

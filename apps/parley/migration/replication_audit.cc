@@ -58,7 +58,7 @@ void ReplicationAudit::learn_command(RedisConnection& source, const std::string&
   for (const auto& [category, type] : types_by_category) {
     if (is_described && lists_word(facts[categories_at], category)) types.insert(type);
   }
-  const bool is_outlined = outlined_writes.find(' ' + name + ' ') != std::string_view::npos;
+  const bool is_outlined = outlined_writes.contains(' ' + name + ' ');
   if (types.empty() && !is_outlined) {
     for (const auto& [category, type] : types_by_category) types.insert(type);
   }

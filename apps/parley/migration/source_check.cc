@@ -32,8 +32,7 @@ std::set<std::string> missing_commands_of(SourceServers& source, RedisConnection
       if (counts.starts_with("calls=0,") || flags_of_command(node, name.substr(0, name.find('|'))))
         continue;
       const Words flags = flags_of_command(source[shard], name).value_or(Words{});
-      if (std::ranges::count(flags, std::string_view{"admin"}) == 0)
-        missing.insert(printable(name));
+      if (!std::ranges::contains(flags, std::string_view{"admin"})) missing.insert(printable(name));
     }
   }
   return missing;

@@ -110,7 +110,7 @@ void SourceServers::find_shards(const RedisAddress& address) {
          slot <= last && slot < shard_of_slot_.size(); ++slot)
       shard_of_slot_[slot] = shard;
   }
-  if (std::ranges::count(shard_of_slot_, SIZE_MAX) > 0)
+  if (std::ranges::contains(shard_of_slot_, SIZE_MAX))
     (*this)[add_shard(address)].fail(ErrorCode::Configuration,
                                      "some slots of its cluster have no primary");
 }
@@ -126,8 +126,7 @@ std::string SourceServers::identity_of(Shard& shard) const {
   std::istringstream lines{reply_string(shard.connection->require({"CLUSTER", "NODES"}))};
   for (std::string line; std::getline(lines, line);) {
     const std::size_t slots = line.rfind("connected");
-    if (line.find(" myself,") != std::string::npos && slots != std::string::npos)
-      identity += line.substr(slots);
+    if (line.contains(" myself,") && slots != std::string::npos) identity += line.substr(slots);
   }
   return identity;
 }

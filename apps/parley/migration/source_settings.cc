@@ -63,8 +63,7 @@ std::string difference_in_eviction(SourceServers& source, RedisConnection& node)
   std::string difference;
   for (const std::int64_t database : databases) {
     list += fmt::format("{}{}", list.empty() ? "" : ",", database);
-    const std::string& ours =
-        caches.find(fmt::format(",{},", database)) == std::string::npos ? none : policy;
+    const std::string& ours = !caches.contains(fmt::format(",{},", database)) ? none : policy;
     if (ours == theirs || !difference.empty()) continue;
     difference = fmt::format(
         "the setting maxmemory-policy is {} at the source, but {} for database {} of the cluster",

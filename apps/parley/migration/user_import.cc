@@ -27,7 +27,7 @@ std::map<std::string, Words> users_in(const CommandReply& lines) {
 }
 
 bool has_rule(const Words& rules, std::string_view rule) {
-  return std::ranges::count(rules, rule) > 0;
+  return std::ranges::contains(rules, rule);
 }
 
 }  // namespace

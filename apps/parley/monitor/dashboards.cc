@@ -45,7 +45,7 @@ std::vector<std::string> absent_metrics(const OpenedDeployment& opened) {
   if (resp_of(deployment).object.empty() && resp_of(deployment).serve.empty())
     absent.emplace_back("parley_resp_");
   const std::vector<FrontendEntry>& frontends = frontends_of(deployment).entries;
-  if (std::ranges::count(frontends, PortType::Plugin, &FrontendEntry::type) == 0) {
+  if (!std::ranges::contains(frontends, PortType::Plugin, &FrontendEntry::type)) {
     absent.emplace_back("parley_frontend_");
   } else if (!has_redis_commands(opened)) {
     // The bracket spares the queries of the quota, which subtract that metric only if it exists.
@@ -67,9 +67,7 @@ void keep_possible_queries(Json& shipped, const std::vector<std::string>& absent
   Json targets = Json::array();
   for (Json& target : shipped["targets"]) {
     const auto expression = target["expr"].get<std::string>();
-    const auto is_used = [&](const std::string& metric) {
-      return expression.find(metric) != std::string::npos;
-    };
+    const auto is_used = [&](const std::string& metric) { return expression.contains(metric); };
     if (std::any_of(absent.begin(), absent.end(), is_used)) continue;
     targets.push_back(target);
   }

@@ -103,7 +103,7 @@ fs::path full_path(const fs::path& path) {
 void print_addresses(const std::string& address, const fs::path& directory) {
   // Debian's build has only the classic interface, and other builds do not have it.
   const Result<HttpAnswer> redirect = ask_http(address, "GET", "/", {}, 10s);
-  const bool classic = redirect && redirect->body.find("/classic/") != std::string::npos;
+  const bool classic = redirect && redirect->body.contains("/classic/");
   const std::string url = "http://" + address;
   const std::string pages = classic ? url + "/classic" : url;
   fmt::print("Prometheus is running. Press Ctrl-C to stop it.\n");

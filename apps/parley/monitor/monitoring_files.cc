@@ -29,7 +29,7 @@ constexpr std::string_view served_runbook = "{{ $externalURL }}/user";
 /// Accepts only characters that need no escaping in a YAML string or a Prometheus template.
 Status check_url(const char* option, std::string_view url) {
   const bool plain = std::all_of(url.begin(), url.end(), [](char c) {
-    return c > ' ' && c < '\x7F' && std::string_view{"\"\\{}<>`?#"}.find(c) == std::string::npos;
+    return c > ' ' && c < '\x7F' && !std::string_view{"\"\\{}<>`?#"}.contains(c);
   });
   if (plain && (url.starts_with("http://") || url.starts_with("https://"))) return {};
   return Error{ErrorCode::Configuration,
@@ -46,7 +46,7 @@ Result<std::string> scrape_targets(const Deployment& deployment, const Monitorin
   JsonWriter out;
   out.begin_array();
   for (const PrincipalEntry& node : deployment.principals) {
-    if (std::ranges::count(options.removed_nodes, node.name) > 0) continue;
+    if (std::ranges::contains(options.removed_nodes, node.name)) continue;
     if (node.metrics.empty()) {
       warnings.push_back(node.name + " has no `metrics` address, so Prometheus cannot scrape it");
       continue;
@@ -120,8 +120,7 @@ std::set<std::string> files_written_before(const fs::path& directory) {
   std::set<std::string> paths;
   std::ifstream manifest{directory / manifest_name};
   for (std::string line; std::getline(manifest, line);) {
-    const bool inside =
-        !line.empty() && line.front() != '/' && line.find("..") == std::string::npos;
+    const bool inside = !line.empty() && line.front() != '/' && !line.contains("..");
     if (inside) paths.insert(line);
   }
   return paths;
@@ -161,7 +160,7 @@ Result<MonitoringFiles> monitoring_files(const OpenedDeployment& opened,
 
 Result<std::map<std::string, std::string>> monitoring_pages(const OpenedDeployment& opened,
                                                             const std::string& prometheus_url) {
-  if (prometheus_url.find('@') != std::string::npos) {
+  if (prometheus_url.contains('@')) {
     return Error{ErrorCode::Configuration,
                  "--prometheus-url: expected a URL without a user name or password, which a "
                  "browser would refuse"};

@@ -152,7 +152,7 @@ bool is_reported(const BackupRequest& request, const Deployment& deployment,
   if (base_name(object) != object) return false;
   if (!request.object.object.empty()) return object == request.object.object;
   return deployment.backup == nullptr || deployment.backup->objects.empty() ||
-         std::ranges::count(deployment.backup->objects, object) > 0;
+         std::ranges::contains(deployment.backup->objects, object);
 }
 
 /// The built-in plugin that wrote the object's files. Another plugin may be missing here or need

@@ -60,7 +60,7 @@ Result<std::vector<std::string>> call_addresses(const Deployment& deployment,
   if (request.nodes.empty()) std::ranges::for_each(deployment.principals, add);
   if (!addresses.empty()) return addresses;
   const std::vector<FrontendEntry>& entries = frontends_of(deployment).entries;
-  if (std::ranges::count(entries, PortType::Redis, &FrontendEntry::type) > 0) {
+  if (std::ranges::contains(entries, PortType::Redis, &FrontendEntry::type)) {
     return Error{ErrorCode::Configuration,
                  "this command can use neither a Unix socket nor a client certificate, and no node "
                  "has another Redis port; send PARLEY.CALL with redis-cli instead"};

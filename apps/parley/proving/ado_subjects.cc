@@ -17,7 +17,7 @@ namespace {
 
 bool expects_violation(const ado::Module& module, std::size_t dapp, const std::string& property) {
   return std::ranges::any_of(module.tests, [&](const ado::Test& test) {
-    return test.dapp == dapp && std::ranges::count(test.expected, property) > 0;
+    return test.dapp == dapp && std::ranges::contains(test.expected, property);
   });
 }
 

@@ -178,7 +178,7 @@ class InductionStory {
     for (const std::string& text : example_.before) {
       const StateLine line = read(text);
       if (line.kind == StateLine::Kind::Statement && with_any(line.text, clause) == record &&
-          std::ranges::count(names, line.member) == 0)
+          !std::ranges::contains(names, line.member))
         names.push_back(line.member);
     }
     return names;

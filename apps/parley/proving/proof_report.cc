@@ -62,7 +62,7 @@ std::vector<std::string> covered_names(const ProofResult& result, bool are_lemma
 std::vector<std::string> uncovered_names(const ProofResult& result) {
   std::vector<std::string> names;
   for (std::uint32_t i = 0; i < result.program.properties.size(); ++i) {
-    if (std::ranges::count(result.report.properties, i) == 0)
+    if (!std::ranges::contains(result.report.properties, i))
       names.push_back(result.program.properties[i].name);
   }
   for (const mommie::Audit& audit : result.program.audits) names.push_back(audit.name);

@@ -37,7 +37,7 @@ std::string selection_error(const mommie::Program& program, const ProveRequest& 
   }
   if (names.empty()) return "expected an INVARIANT or a LEMMA to prove";
   for (const std::string& name : request.invariants) {
-    if (std::ranges::count(names, name) == 0)
+    if (!std::ranges::contains(names, name))
       return fmt::format("--invariant: expected {}, found '{}'", listed(names), name);
   }
   return {};

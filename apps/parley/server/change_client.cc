@@ -174,7 +174,7 @@ Result<ChangeClient> change_client_for(const std::string& file, const std::strin
     return Error{ErrorCode::Configuration,
                  file + ": expected a deployment file with [deployment] data_dir and [principals]"};
   }
-  if (!node.empty() && std::ranges::count(places.principals, node, &PrincipalEntry::name) == 0)
+  if (!node.empty() && !std::ranges::contains(places.principals, node, &PrincipalEntry::name))
     places.principals.emplace_back().name = node;
   return ChangeClient{places, node};
 }

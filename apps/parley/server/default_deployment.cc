@@ -34,7 +34,7 @@ bool names_a_deployment(const std::string& word) {
     return !head || std::ranges::none_of(*head, [](unsigned char byte) { return byte < '\t'; });
   }
   return std::filesystem::is_other(word, ignored) ||
-         (word.find_first_of("./") != std::string::npos && word.find('(') == std::string::npos);
+         (word.find_first_of("./") != std::string::npos && !word.contains('('));
 }
 
 bool omits_deployment(const CLI::App& parsed, const CLI::Option& file) {
@@ -98,7 +98,7 @@ bool insert_default_deployment(CLI::App& probe, std::vector<std::string>& argume
          fmt::format("expected a deployment file, found neither ./{} nor {}; name one, or create "
                      "one with `parley start`",
                      starter_file, installed_deployment),
-         std::ranges::count(arguments, "--json") > 0);
+         std::ranges::contains(arguments, "--json"));
     return false;
   }
   return true;

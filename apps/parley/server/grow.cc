@@ -104,7 +104,7 @@ class GrowCommand {
 
   /// A node that listens on all interfaces would not notice that its address is another machine's.
   Status check_first_host() const {
-    if (!plan_.leaves_loopback || options_.hosts.front().find('=') != std::string::npos) return {};
+    if (!plan_.leaves_loopback || options_.hosts.front().contains('=')) return {};
     const StarterNode& node = plan_.earlier.front();
     const Result<SocketAddress> address =
         resolve_own_address(fmt::format("{}:{}", node.host, node.port));
@@ -171,8 +171,8 @@ class GrowCommand {
 
   void add_directories_comment() {
     std::string& text = plan_.toml;
-    if (text.find(host_directories_comment) != std::string::npos) return;
-    const std::string newline = text.find("\r\n") == std::string::npos ? "\n" : "\r\n";
+    if (text.contains(host_directories_comment)) return;
+    const std::string newline = !text.contains("\r\n") ? "\n" : "\r\n";
     text += newline + host_directories_comment + newline;
   }
 
@@ -204,7 +204,7 @@ class GrowCommand {
   }
 
   bool is_added(const std::string& name) const {
-    return std::ranges::count(plan_.added, name, &StarterNode::name) > 0;
+    return std::ranges::contains(plan_.added, name, &StarterNode::name);
   }
 
   /// No password protects the port of a plugin, so only the operator may open it to the network.

@@ -67,7 +67,7 @@ class GrowthPlanner {
     for (const std::string& word : hosts) {
       Result<StarterNode> node = parse_starter_host(word, last_number_ + 1);
       if (!node) return node.error();
-      const bool is_named = word.find('=') != std::string::npos;
+      const bool is_named = word.contains('=');
       const bool is_this_machine = &word == &hosts.front() && plan_.local && !is_only_local(*node);
       const Status taken = is_this_machine ? leave_loopback(*node, is_named) : add(*node, is_named);
       if (!taken) return taken.error();
@@ -88,7 +88,7 @@ class GrowthPlanner {
 
  private:
   Status leave_loopback(const StarterNode& machine, bool is_named) {
-    if (is_named && std::ranges::count(plan_.earlier, machine.name, &StarterNode::name) == 0) {
+    if (is_named && !std::ranges::contains(plan_.earlier, machine.name, &StarterNode::name)) {
       return hosts_error("the first host is this machine, so expected the name " +
                          plan_.earlier.front().name + ", found '" + machine.name + "'");
     }

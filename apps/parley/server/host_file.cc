@@ -81,7 +81,7 @@ Result<std::optional<std::string>> recorded_host_data_dir(const Deployment& depl
   const Result<std::string> line = read_text_file(record, PATH_MAX);
   if (!line) return Error{ErrorCode::Io, record.string() + ": " + line.error().message};
   const std::string data_dir = line->substr(0, line->find_last_not_of("\r\n") + 1);
-  if (data_dir.empty() || line->size() > PATH_MAX || data_dir.find('\n') != std::string::npos)
+  if (data_dir.empty() || line->size() > PATH_MAX || data_dir.contains('\n'))
     return Error{ErrorCode::Configuration, record.string() + ": expected one line with a path"};
   return std::optional{data_dir};
 }

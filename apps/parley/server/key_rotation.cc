@@ -36,9 +36,7 @@ bool has_sample(const std::string& metrics, const std::string& name,
   for (std::size_t at = 0; (at = metrics.find('\n' + name, at)) != std::string::npos;) {
     const std::size_t end = metrics.find('\n', ++at);
     const std::string_view line = std::string_view{metrics}.substr(at, end - at);
-    const auto is_in_line = [&](const std::string& part) {
-      return line.find(part) != std::string::npos;
-    };
+    const auto is_in_line = [&](const std::string& part) { return line.contains(part); };
     if (std::ranges::all_of(parts, is_in_line)) return true;
   }
   return false;
@@ -49,7 +47,7 @@ std::string metric_label(const char* name, const std::string& value) {
 }
 
 bool seals_with_epoch(const std::string& metrics, std::uint64_t epoch) {
-  return metrics.find(fmt::format("\nparley_key_epoch {}\n", epoch)) != std::string::npos;
+  return metrics.contains(fmt::format("\nparley_key_epoch {}\n", epoch));
 }
 
 class KeyRotation {

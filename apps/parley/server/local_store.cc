@@ -103,7 +103,7 @@ Result<bool> needs_gateway(const PluginScan& scan, const std::string& backend) {
     if (!plugin.facts || plugin.facts->kind != PARLEY_KIND_BACKEND) continue;
     names.push_back(plugin.facts->name);
   }
-  if (names.empty() || std::ranges::count(names, backend) > 0) {
+  if (names.empty() || std::ranges::contains(names, backend)) {
     return Error{ErrorCode::Configuration, scan.why_not(PARLEY_KIND_BACKEND, backend)};
   }
   return Error{ErrorCode::Configuration,
@@ -212,7 +212,7 @@ const char* differing_option(const std::filesystem::path& file, const Deployment
     return "--schema";
   if (wanted.backend.ends_with(".mommie")) {
     const std::string path = json_quoted(backend_as_written(wanted.backend));
-    return text && text->find(path) != std::string::npos ? nullptr : "--backend";
+    return text && text->contains(path) ? nullptr : "--backend";
   }
   const bool has_backend =
       !deployment.objects.empty() && deployment.objects.front().backend.name == wanted.backend;

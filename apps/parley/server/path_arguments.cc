@@ -26,7 +26,7 @@ bool is_path_option(const CLI::Option& option) {
 }
 
 bool takes_url(const CLI::Option& option, std::string_view scheme) {
-  return option.get_description().find(std::string{scheme} + "://") != std::string::npos;
+  return option.get_description().contains(std::string{scheme} + "://");
 }
 
 std::vector<Misreading> misreadings_of_argument(const CLI::Option& option, std::string_view value) {

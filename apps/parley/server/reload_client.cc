@@ -31,8 +31,8 @@ NodeAnswer post_reload(const Deployment& deployment, PrincipalId node, std::stri
   const Result<int> fd = connect_admin_socket(socket);
   if (!fd) {
     const std::string& why = fd.error().message;
-    const bool stopped = why.find(std::strerror(ENOENT)) != std::string::npos ||
-                         why.find(std::strerror(ECONNREFUSED)) != std::string::npos;
+    const bool stopped =
+        why.contains(std::strerror(ENOENT)) || why.contains(std::strerror(ECONNREFUSED));
     return {stopped ? NodeAnswer::Kind::Stopped : NodeAnswer::Kind::Silent, why};
   }
   const Result<HttpAnswer> answer = ask_http_over(

@@ -182,7 +182,7 @@ Result<StarterNode> parse_starter_host(const std::string& word, std::size_t numb
   }
   if (Status named = check_starter_name("--hosts", node.name); !named) return named.error();
   const auto colons = std::count(node.host.begin(), node.host.end(), ':');
-  if (colons == 1 || node.host.find("]:") != std::string::npos) {
+  if (colons == 1 || node.host.contains("]:")) {
     return bad_option("--hosts", "a host without a port (set it with --port)", word);
   }
   if (colons > 1 && !node.host.starts_with('[')) node.host = '[' + node.host + ']';

@@ -47,7 +47,7 @@ std::optional<std::string> status_address(std::string word) {
   if (std::error_code ignored; std::filesystem::exists(word, ignored)) return std::nullopt;
   if (word.starts_with(scheme))
     return word.substr(0, word.find('/', scheme.size())).substr(scheme.size());
-  const bool is_address = word.find('/') == std::string::npos && address_fault(word).empty();
+  const bool is_address = !word.contains('/') && address_fault(word).empty();
   return is_address ? std::optional{std::move(word)} : std::nullopt;
 }
 

@@ -117,8 +117,8 @@ void add_answer(ClusterStatus& status, const std::string& node, Result<ClusterSt
 void note_unlisted_nodes(ClusterStatus& status, const Deployment& file) {
   if (status.observer.empty() || status.nodes_total > dashboard::shown_nodes_max) return;
   for (const PrincipalEntry& node : file.principals) {
-    if (node.removed || std::ranges::count(status.nodes, node.name, &NodeStatus::name) > 0 ||
-        std::ranges::count(status.removed, node.name) > 0)
+    if (node.removed || std::ranges::contains(status.nodes, node.name, &NodeStatus::name) ||
+        std::ranges::contains(status.removed, node.name))
       continue;
     status.notes.push_back("This file lists " + node.name +
                            ", but the cluster does not. If that node is new, start it, and add it "

@@ -127,7 +127,7 @@ TextTone tone_of_node(const NodeStatus& node) {
 std::vector<const NodeStatus*> listed_nodes(const ClusterStatus& status, const StatusView& view) {
   const auto is_notable = [&](const NodeStatus& node) {
     return node.state != dashboard::NodeState::Ready ||
-           std::ranges::count(status.instances, node.name, &InstanceStatus::leader) > 0;
+           std::ranges::contains(status.instances, node.name, &InstanceStatus::leader);
   };
   auto count = static_cast<std::size_t>(std::ranges::count_if(status.nodes, is_notable));
   std::vector<const NodeStatus*> listed;

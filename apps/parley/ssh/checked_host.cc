@@ -26,7 +26,7 @@ Status check_same_cluster(const CheckedHost& host) {
                              host.ssh.name(), printable(path))};
   }
   for (const std::string& node : host.empty_nodes()) {
-    if (std::ranges::count(host.nodes_with_data_here, node) == 0) continue;
+    if (!std::ranges::contains(host.nodes_with_data_here, node)) continue;
     return Error{ErrorCode::Configuration,
                  fmt::format("{}: {} would start empty there, although this machine has its data. "
                              "--ssh operates only nodes that run from {}",

@@ -96,9 +96,7 @@ Status add_plugins_below(const fs::path& directory, const fs::path& folder, Host
                                          error};
   for (; !error && entry != fs::end(entry); entry.increment(error)) {
     const std::string name = entry->path().filename().string() + '.';
-    if (std::error_code ignored;
-        name.find(".so.") == std::string::npos || entry->is_directory(ignored))
-      continue;
+    if (std::error_code ignored; !name.contains(".so.") || entry->is_directory(ignored)) continue;
     Result<std::string> content = read_whole_file(entry->path());
     if (!content) return content.error();
     files[*path_below(folder, entry->path())] = public_file(std::move(*content));
@@ -223,7 +221,7 @@ Result<std::vector<ClusterHost>> hosts_with_files(const OpenedDeployment& opened
 }  // namespace
 
 bool ClusterHost::has_node(const std::string& name) const {
-  return std::ranges::count(nodes, name) > 0;
+  return std::ranges::contains(nodes, name);
 }
 
 SurveyRequest ClusterHost::survey_request() const {

@@ -36,7 +36,7 @@ Error write_failure(const fs::path& path, int error) {
 Status check_paths_stay_inside(const HostFiles& files) {
   for (const auto& [name, file] : files) {
     const fs::path path{name};
-    if (!name.empty() && path.is_relative() && std::ranges::count(path, "..") == 0) continue;
+    if (!name.empty() && path.is_relative() && !std::ranges::contains(path, "..")) continue;
     return Error{ErrorCode::Configuration, "expected a path inside the folder, found " + name};
   }
   return {};
@@ -142,7 +142,7 @@ Result<std::string> stage_files(const fs::path& folder, const HostFiles& files) 
 }
 
 Result<std::string> unstage_files(const fs::path& folder, const std::string& name) {
-  if (!name.starts_with(stage_prefix) || name.find('/') != std::string::npos)
+  if (!name.starts_with(stage_prefix) || name.contains('/'))
     return Error{ErrorCode::Configuration, "expected the name of a proposal, found " + name};
   Result<std::string> text = read_whole_file(folder / name / service_file);
   std::error_code ignored;

@@ -56,7 +56,7 @@ Status check_host_is_ours(const std::filesystem::path& file, const Deployment& w
       return Error{ErrorCode::Configuration,
                    fmt::format("it has data of the deployment '{}', not '{}'", name, wanted.name)};
     }
-    if (std::ranges::count(nodes, node.name) == 0) {
+    if (!std::ranges::contains(nodes, node.name)) {
       foreign = node.name;
     } else if (has_data_here(wanted, node.name)) {
       return {};
@@ -92,7 +92,7 @@ Status check_free_ports(const Deployment& deployment, const std::string& name) {
 
 Result<NodeFacts> survey_node(const Deployment& deployment, const std::string& name,
                               bool checks_delivery) {
-  if (std::ranges::count(deployment.principals, name, &PrincipalEntry::name) == 0)
+  if (!std::ranges::contains(deployment.principals, name, &PrincipalEntry::name))
     return Error{ErrorCode::Configuration, "the file has no node " + name};
   const Result<revision::ChangeView> view = ChangeClient{deployment, name}.current();
   NodeFacts node{.knows_cluster = knows_cluster(local_file(deployment.data_dir) / name),

@@ -30,7 +30,7 @@ Result<bool> is_service_active(const std::string& node) {
   const Result<std::string> state =
       run_systemctl({"show", "--property=LoadState,ActiveState"}, node);
   if (!state) return state.error();
-  const auto has = [&](const char* line) { return state->find(line) != std::string::npos; };
+  const auto has = [&](const char* line) { return state->contains(line); };
   if (has("LoadState=loaded\n")) return has("ActiveState=active\n");
   return Error{ErrorCode::Configuration, "systemd cannot load the service parley@" + node +
                                              "; install the parley package, or unmask the service"};

@@ -136,7 +136,7 @@ class ClusterChange {
     for (CheckedHost& host : hosts_) {
       Words nodes = host.empty_nodes();
       std::erase_if(nodes, [&](const std::string& node) {
-        return (std::ranges::count(moved_, node) > 0) != has_moved;
+        return (std::ranges::contains(moved_, node)) != has_moved;
       });
       if (nodes.empty()) continue;
       if (const auto done = host.ssh.ask<Nothing>("start", nodes); !done)
@@ -283,7 +283,7 @@ int change_cluster(const RemoteChange& change) {
   if (const int* const code = std::get_if<int>(&reading)) return *code;
   auto& hosts = std::get<std::vector<ClusterHost>>(reading);
   const auto is_excused = [&](const std::string& node) {
-    return std::ranges::count(change.without, node) > 0;
+    return std::ranges::contains(change.without, node);
   };
   const auto is_left_out = [&](const ClusterHost& host) {
     return std::ranges::all_of(host.nodes, is_excused);

@@ -35,9 +35,8 @@ constexpr std::string_view run_as_root =
 Words missing_timeouts(const std::string& host) {
   const std::string settings = run_child({"ssh", {"-G", "-T", "--", host}}).output;
   Words options;
-  if (settings.find("\nconnecttimeout none\n") != std::string::npos)
-    options.emplace_back("-oConnectTimeout=10");
-  if (settings.find("\nserveraliveinterval 0\n") != std::string::npos)
+  if (settings.contains("\nconnecttimeout none\n")) options.emplace_back("-oConnectTimeout=10");
+  if (settings.contains("\nserveraliveinterval 0\n"))
     options.emplace_back("-oServerAliveInterval=10");
   return options;
 }

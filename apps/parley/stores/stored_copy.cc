@@ -23,7 +23,7 @@ FormerLogs former_logs(const Tables& tables, const std::filesystem::path& node) 
   FormerLogs logs;
   for (const auto& [key, log] : record.objects) {
     const InstanceId id{log.instance};
-    if (std::ranges::count(tables.deployment.deleted, id) > 0 && record.stores.contains(log.store))
+    if (std::ranges::contains(tables.deployment.deleted, id) && record.stores.contains(log.store))
       logs.insert_or_assign(id, std::pair{std::string{base_name(key)}, log});
   }
   return logs;

@@ -182,7 +182,7 @@ class Tuning {
     for (std::size_t i = 0; i < space_.dimensions.size(); ++i) {
       Dimension& dimension = space_.dimensions[i];
       const std::string aspect = aspect_names[static_cast<std::size_t>(dimension.aspect)];
-      if (!request_.vary.empty() && std::ranges::count(request_.vary, aspect) == 0) {
+      if (!request_.vary.empty() && !std::ranges::contains(request_.vary, aspect)) {
         dimension.options.resize(1);
       }
       Choice choice(space_.dimensions.size());

@@ -204,7 +204,7 @@ Result<Workload> make_workload(const TuneRequest& request, const Tables& tables)
   }
   std::string description = fmt::format("{} at {}: {}", quantity(load.clients, "client"),
                                         fmt::join(nodes, ", "), fmt::join(words.templates, "; "));
-  if (description.find("{value}") != std::string::npos) {
+  if (description.contains("{value}")) {
     description += ", with values of " + quantity(request.value_size, "byte");
   }
   if (load.commands > 1) description += fmt::format(", {} at once", load.commands);

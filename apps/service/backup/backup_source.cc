@@ -47,7 +47,7 @@ BackupSource backup_source_of(ObjectService& objects, const ObjectEntry& entry, 
 std::map<std::string, BackupSource> backup_sources(ObjectService& objects,
                                                    const BackupSettings& settings) {
   const auto selects = [](const std::vector<std::string>& names, const std::string& name) {
-    return names.empty() || std::ranges::count(names, name) > 0;
+    return names.empty() || std::ranges::contains(names, name);
   };
   const Deployment& deployment = objects.tables().deployment;
   std::map<std::string, BackupSource> sources;

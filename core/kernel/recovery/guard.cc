@@ -256,7 +256,7 @@ void RecoveryGuard::lose_data(bool last_append_only) {
   own_.refused = recovery::first_unrecoverable(*tables_, self_) != nullptr;
   if (own_.refused || !tables_->deployment.isolates_loss) return;
   if (histories_) return histories_->on_loss(std::nullopt);
-  own_.refused = std::ranges::count(objects_, OnDataLoss::Refuse, &Guarded::policy) > 0;
+  own_.refused = std::ranges::contains(objects_, OnDataLoss::Refuse, &Guarded::policy);
 }
 
 void RecoveryGuard::instruct_backends(Effects& effects) const {

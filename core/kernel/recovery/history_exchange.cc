@@ -46,7 +46,7 @@ bool may_have_held(const Deployment& deployment, InstanceId object, const Histor
       std::ranges::any_of(hosted, [&](const auto& each) { return node.serves(each.route->id); });
   return node.has_lost(source) ||
          (!has_rejoined && (source == InstanceId{} || node.find(source) != nullptr ||
-                            std::ranges::count(deployment.founded, object) > 0));
+                            std::ranges::contains(deployment.founded, object)));
 }
 
 }  // namespace
@@ -196,8 +196,8 @@ void HistoryExchange::add_objects(std::span<const ObjectView> objects, bool is_r
     // Empty nodes may have decided the handover, and then its revision records no history.
     const bool is_source =
         founding_ == Founding::Forbidden && !has_earlier_rules_ &&
-        std::ranges::count(tables_->deployment.objects, route.id, &ObjectEntry::predecessor) > 0;
-    if (is_source || std::ranges::count(tables_->deployment.founded, route.id) > 0)
+        std::ranges::contains(tables_->deployment.objects, route.id, &ObjectEntry::predecessor);
+    if (is_source || std::ranges::contains(tables_->deployment.founded, route.id))
       objects_.at(route.id).on_founded_before(founding_);
   }
 }

@@ -187,7 +187,7 @@ void Http1::send_head(StreamId id, int status, std::span<const Header> headers, 
   // The rest of an unfinished request would look like the next one.
   exchange_.closes = exchange_.closes || stage_ != Stage::Responding;
   exchange_.sends_chunks = has_body && !exchange_.is_old &&
-                           std::ranges::count(headers, "content-length", &Header::name) == 0;
+                           !std::ranges::contains(headers, "content-length", &Header::name);
   output_.append("HTTP/1.1 ").append(std::to_string(status));
   output_ += status == 200 ? " OK\r\n" : " Error\r\n";
   for (const Header& each : headers)

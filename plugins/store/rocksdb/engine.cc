@@ -135,7 +135,7 @@ engine::Options engine_options(std::uint64_t segment_bytes) {
 bool is_about_the_machine(const engine::Status& status) {
   const std::string text = status.ToString();
   for (const char* cause : {"Permission denied", "Too many open files", "Cannot allocate memory"}) {
-    if (text.find(cause) != std::string::npos) return true;
+    if (text.contains(cause)) return true;
   }
   return false;
 }

@@ -53,7 +53,7 @@ engine::IOStatus RetryingFiles::attempt(std::uint64_t bytes,
     if (status.ok()) return status;
     const std::string text = status.ToString();
     const bool lacks_space = status.IsNoSpace() || text.ends_with("Disk quota exceeded");
-    if (!lacks_space && text.find("Too many open files") == std::string::npos) return status;
+    if (!lacks_space && !text.contains("Too many open files")) return status;
     std::unique_lock lock{mutex_};
     const disk::Retry retry = retry_;
     lock.unlock();

@@ -97,7 +97,7 @@ class ChainTest : public ::testing::TestWithParam<Chain> {};
 TEST_P(ChainTest, DeliversTheSameStatementsOnAHostileNetwork) {
   for (std::uint64_t seed = 0; seed < repetitions(10); ++seed) {
     SpreadNetwork network{GetParam().rules, GetParam().mechanisms, seed};
-    network.hostile = GetParam().mechanisms.find("plain") == std::string::npos;  // It has no seal.
+    network.hostile = !GetParam().mechanisms.contains("plain");  // It has no seal.
     network.mute = {PrincipalId{static_cast<std::uint32_t>(seed % (helper.value + 1))}};
     for (std::uint64_t id = 0; id < 3; ++id) network.submit(ask, id, std::string(200, 'x'));
     network.run_for(400ms);
@@ -416,7 +416,7 @@ TEST(DisseminationConfigTest, ImpossibleRulesAreRefusedWithTheReason) {
       {for_all("types = ['Item']"), "\"spread.Item\""},
   };
   for (const auto& [rules, reason] : cases) {
-    const bool has_mechanisms = rules.find("[[authentication]]") != std::string::npos;
+    const bool has_mechanisms = rules.contains("[[authentication]]");
     const DeploymentReading reading = read_spread((has_mechanisms ? "" : usual_mechanisms) + rules);
     EXPECT_FALSE(reading.ok()) << rules;
     EXPECT_THAT(reading.report(), HasSubstr(reason));

@@ -110,8 +110,7 @@ TEST(StatusTest, AReloadChangesTheRoutesAndARefusalQuotesNoLineOfTheFile) {
   WatchedCluster cluster{"kv.toml"};
   cluster.start_all();
   const auto shows = [&](const std::string& text) {
-    return eventually(
-        [&] { return cluster.get("r1", "/status").body.find(text) != std::string::npos; });
+    return eventually([&] { return cluster.get("r1", "/status").body.contains(text); });
   };
   rewrite(cluster.file(), "\\[resp\\]",
           "[[dissemination]]\nfrom = \"replicas\"\n"
@@ -131,9 +130,9 @@ TEST(StatusTest, AReloadChangesTheRoutesAndARefusalQuotesNoLineOfTheFile) {
 TEST(StatusTest, WatchPrintsOneLineOfJsonPerStatus) {
   WatchedCluster cluster{"kv.toml"};
   const Process watch{{"status", cluster.file(), "--watch", "--json"}, cluster.folder() / "watch"};
-  EXPECT_TRUE(eventually([&] { return watch.output().find("No node") != std::string::npos; }));
+  EXPECT_TRUE(eventually([&] { return watch.output().contains("No node"); }));
   cluster.start_all();
-  EXPECT_TRUE(eventually([&] { return watch.output().find("\"healthy\"") != std::string::npos; }));
+  EXPECT_TRUE(eventually([&] { return watch.output().contains("\"healthy\""); }));
   EXPECT_TRUE(json::accept(watch.output().substr(0, watch.output().find('\n'))));
 }
 
@@ -164,7 +163,7 @@ std::string on_terminal(const std::string& arguments, const std::string& no_colo
 void expect_tables_fit(const std::string& text) {
   std::istringstream lines{text};
   for (std::string line; std::getline(lines, line);)
-    EXPECT_TRUE(line.size() <= 80 || line.find("  ") == std::string::npos) << line;
+    EXPECT_TRUE(line.size() <= 80 || !line.contains("  ")) << line;
 }
 
 TEST(StatusTest, ATerminalGetsOneScreenAndAPipeGetsEverything) {
@@ -180,7 +179,7 @@ TEST(StatusTest, ATerminalGetsOneScreenAndAPipeGetsEverything) {
   std::string brief;
   ASSERT_TRUE(eventually([&] {
     brief = on_terminal(status);
-    return brief.find("11 of 12 nodes are ready") != std::string::npos;
+    return brief.contains("11 of 12 nodes are ready");
   })) << brief;
   EXPECT_THAT(brief, testing::ContainsRegex("\nidle8 +no answer\n"));
   EXPECT_THAT(brief, HasSubstr(" leader "));
@@ -210,7 +209,7 @@ TEST(StatusTest, ATerminalGetsOneScreenAndAPipeGetsEverything) {
   cluster.kill_hard("r3");
   ASSERT_TRUE(eventually([&] {
     brief = on_terminal(status);
-    return brief.find(" 0 of 12 nodes are ready") != std::string::npos;
+    return brief.contains(" 0 of 12 nodes are ready");
   })) << brief;
   EXPECT_THAT(brief, testing::Not(HasSubstr("more node")));
 }

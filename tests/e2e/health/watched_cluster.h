@@ -52,7 +52,7 @@ class WatchedCluster : public ShippedCluster {
   bool is_unready(const std::string& node, const std::string& reason) const {
     return eventually([&] {
       const HttpReply reply = http(metrics(node), "GET", "/readyz");
-      return reply.status == 503 && reply.body.find(reason) != std::string::npos;
+      return reply.status == 503 && reply.body.contains(reason);
     });
   }
 

@@ -137,7 +137,7 @@ TEST_F(ContinuousBackupTest, TheStoreServesWhileItsBackupFailsAndTheBackupResume
   ASSERT_TRUE(eventually([&] {
     return run_shell("cd " + folder().string() + " && rm -rf backup && echo >backup").status == 0;
   }));
-  ASSERT_TRUE(eventually([&] { return log_of("r1").find("is interrupted") != std::string::npos; }));
+  ASSERT_TRUE(eventually([&] { return log_of("r1").contains("is interrupted"); }));
   EXPECT_EQ(cli("r1", "MSET a 1 b 2").output, "OK\n");
   EXPECT_EQ(run_parley("backup verify " + file()).status, 1);
   std::filesystem::remove(folder() / "backup");

@@ -85,8 +85,8 @@ TEST_P(ByzantineBackendTest, ServesTheWholeStoreAlthoughOneReplicaNeverStarts) {
   EXPECT_GT(cluster.metric("g1", "parley_byzantine_download_begun_total"), 0);
 
   auto popped = std::async(std::launch::async, [&] { return cluster.cli("BLPOP other queue 50"); });
-  EXPECT_TRUE(eventually(
-      [&] { return cluster.cli("INFO clients").find("blocked_clients:1") != std::string::npos; }));
+  EXPECT_TRUE(
+      eventually([&] { return cluster.cli("INFO clients").contains("blocked_clients:1"); }));
   EXPECT_EQ(cluster.cli("SADD other member"), "1\n");
   EXPECT_EQ(cluster.cli("RPUSH queue job"), "1\n");
   EXPECT_EQ(popped.get(), "queue\njob\n");
@@ -236,8 +236,7 @@ TEST(ByzantineStoreTest, AStateLargerThanAFrameIsExportedImportedFetchedAndRenew
     std::filesystem::remove_all(cluster.path(std::string{"var/"} + node));
     cluster.start(node);
   }
-  ASSERT_TRUE(eventually(
-      [&] { return cluster.log_of("r4").find("revision 1 is applied") != std::string::npos; }));
+  ASSERT_TRUE(eventually([&] { return cluster.log_of("r4").contains("revision 1 is applied"); }));
   cluster.kill_hard("r3");
   EXPECT_EQ(cluster.answer("GET small"), "1\n");
   EXPECT_EQ(cluster.answer("STRLEN large35"), "500000\n");

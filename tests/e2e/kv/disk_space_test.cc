@@ -34,8 +34,7 @@ class DiskSpaceTest : public KvCluster, public ::testing::WithParamInterface<con
         .output;
   }
   bool shows(const std::string& node, const char* path, const std::string& text) const {
-    return eventually(
-        [&] { return http(metrics_.at(node), "GET", path).body.find(text) != std::string::npos; });
+    return eventually([&] { return http(metrics_.at(node), "GET", path).body.contains(text); });
   }
   bool resumes() const {
     return eventually([&] { return cli("r1", "SET k v").output == "OK\n"; });
@@ -71,7 +70,7 @@ TEST_P(DiskSpaceTest, ASmallDiskIsCompactedThenRefusesWritesAndResumes) {
   // The other process also takes the space that the node frees by compacting.
   ASSERT_TRUE(eventually([&] {
     run_shell("cat /dev/zero >> " + (disk_ / "other").string());
-    return write("RPUSH list", 5).find("NOSPACE") != std::string::npos;
+    return write("RPUSH list", 5).contains("NOSPACE");
   }));
   EXPECT_EQ(cli("r2", "LTRIM list 0 99").output, "OK\n");
   fs::remove(disk_ / "other");

@@ -73,7 +73,7 @@ TEST_F(OwnBackendTest, AReplicaThatMissedDiscardedSlotsFetchesTheState) {
   start("r3");
   EXPECT_TRUE(eventually([&] {
     return http(metrics_.at("r3"), "GET", "/metrics")
-               .body.find("\nparley_transfer_installed_total") != std::string::npos;
+        .body.contains("\nparley_transfer_installed_total");
   }));
   EXPECT_TRUE(eventually([&] { return cli("r3", "GET counter").output == "300\n"; }));
 }

@@ -12,7 +12,7 @@ class SmallQuotaTest : public KvCluster {
   SmallQuotaTest() : KvCluster("memory_quota = \"1MiB\"\n") {}
 
   bool exports(const std::string& node, const std::string& line) const {
-    return http(metrics_.at(node), "GET", "/metrics").body.find(line + '\n') != std::string::npos;
+    return http(metrics_.at(node), "GET", "/metrics").body.contains(line + '\n');
   }
   void start_with_clock(const std::string& node, const std::string& offset) {
     const std::vector<std::string> environment = faketime_environment({"FAKETIME=" + offset});

@@ -90,7 +90,7 @@ class RandomCommands {
     Request words = expand("EVAL|EVAL|EVAL|EVAL_RO 2 $key $key $value $value");
     words.emplace(words.begin() + 1, pick(templates::scripts));
     // Redis 8.8.0 copies a line break into the error of a script, which makes two replies of it.
-    if (peer_ == Peer::Redis8 && words[1].find("error(ARGV[2])") != std::string::npos)
+    if (peer_ == Peer::Redis8 && words[1].contains("error(ARGV[2])"))
       std::erase_if(words.back(), [](char c) { return c == '\r' || c == '\n'; });
     return words;
   }
@@ -108,7 +108,7 @@ class RandomCommands {
   /// `#` becomes a number that tends to grow, so that collections grow and stream ids advance.
   std::string word(std::string_view token) {
     token = pick(split(token, '|'));
-    const bool is_key = std::ranges::count(typed_keys, token) > 0;
+    const bool is_key = std::ranges::contains(typed_keys, token);
     if (is_key && prng_.below(30) == 0) token = "$any";
     const auto symbol = templates::symbols.find(token);
     std::string text{symbol == templates::symbols.end() ? token : pick(symbol->second)};

@@ -120,7 +120,7 @@ class RdbTest : public KvCluster {
     ASSERT_TRUE(follower_says("lag 0 bytes")) << follower_->output();
   }
   bool follower_says(const std::string& text) const {
-    return eventually([&] { return follower_->output().find(text) != std::string::npos; });
+    return eventually([&] { return follower_->output().contains(text); });
   }
 
   std::optional<Process> follower_;
@@ -179,7 +179,7 @@ TEST_F(RdbTest, AppendOnlyFilesAreReplayedWithoutExpiringKeysOnTheWay) {
   for (const auto& [path, expected] : values) {
     const Finished imported = objects("import --replace", path);
     ASSERT_EQ(imported.status, 0) << imported.output;
-    EXPECT_EQ(imported.output.find("warning") == std::string::npos, path == "whole");
+    EXPECT_EQ(!imported.output.contains("warning"), path == "whole");
     expect_same_data(node("r2"));
     EXPECT_EQ(shell(node("r2") + " -n 3 MGET kept gone cut"), expected);
   }

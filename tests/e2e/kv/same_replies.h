@@ -26,7 +26,7 @@ inline std::string lowered(std::string text) {
 }
 
 inline bool is_one_of(const std::string& name, std::string_view names) {
-  return names.find(' ' + lowered(name) + ' ') != std::string_view::npos;
+  return names.contains(' ' + lowered(name) + ' ');
 }
 
 inline constexpr std::string_view unordered_commands =
@@ -43,7 +43,7 @@ inline bool has_exact_reply(const std::string& name) {
 /// A reply, split into its first line and the encoded replies inside it.
 struct SplitReply {
   explicit SplitReply(std::string_view reply) : head(reply) {
-    if (reply.empty() || std::string_view{"*~%"}.find(reply[0]) == std::string_view::npos) return;
+    if (reply.empty() || !std::string_view{"*~%"}.contains(reply[0])) return;
     head = reply.substr(0, reply.find("\r\n") + 2);
     for (std::size_t at = head.size(); at < reply.size(); at += items.back().size()) {
       items.emplace_back(reply.substr(at, reply_end(reply, at).value_or(reply.size()) - at));

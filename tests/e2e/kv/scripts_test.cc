@@ -53,9 +53,7 @@ TEST_F(ScriptsTest, AScriptThatOnlyTheClockStopsAppliesNothing) {
                                 "while a + 0 > 0 do end\" 0")
                                 .output;
   // On a loaded machine the port may give up before the leader has had its time.
-  EXPECT_TRUE(reply.find("500 ms of processor time") != std::string::npos ||
-              reply.starts_with("UNKNOWN"))
-      << reply;
+  EXPECT_TRUE(reply.contains("500 ms of processor time") || reply.starts_with("UNKNOWN")) << reply;
   ASSERT_TRUE(serves("r3"));
   EXPECT_EQ(cli("r3", call).output, "1\n");
 }

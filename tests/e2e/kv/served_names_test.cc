@@ -47,9 +47,8 @@ class NamedCallsTest : public KvCluster {
     eventually([&] {
       const Finished done = cli(node, "PARLEY.CALL " + words);
       reply = done.output.substr(0, done.output.find('\n'));
-      const bool repeats =
-          words.starts_with("ID ") &&
-          (reply.starts_with("UNKNOWN") || reply.find("cluster version") != std::string::npos);
+      const bool repeats = words.starts_with("ID ") &&
+                           (reply.starts_with("UNKNOWN") || reply.contains("cluster version"));
       return done.status == 0 && !repeats && !reply.starts_with("TRYAGAIN") &&
              !reply.starts_with("CLUSTERDOWN");
     });

@@ -80,9 +80,7 @@ TEST(CertificateReloadTest, ARenewedCertificateNeedsNoReload) {
                  .output == "PONG\n";
     });
   };
-  const auto warns = [&] {
-    return status()["conditions"].dump().find("certificate_refused") != std::string::npos;
-  };
+  const auto warns = [&] { return status()["conditions"].dump().contains("certificate_refused"); };
   ASSERT_TRUE(serves(first.certificate));
 
   const auto second = issue("second");

@@ -55,7 +55,7 @@ class MonitorTest : public testing::Test {
 
   /// Waits for `parley monitor up` to print its addresses, and returns the one with this label.
   static std::string printed(const Process& monitor, const std::string& label) {
-    if (!eventually([&] { return monitor.output().find("  Files ") != std::string::npos; })) {
+    if (!eventually([&] { return monitor.output().contains("  Files "); })) {
       ADD_FAILURE() << monitor.output();
       return {};
     }

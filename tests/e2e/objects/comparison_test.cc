@@ -54,7 +54,7 @@ class CounterCluster : public ProcessCluster {
     return http(metrics_.at(node), "GET", path).body;
   }
   bool shows(const std::string& node, std::string_view path, const std::string& text) const {
-    return eventually([&] { return get(node, path).find(text) != std::string::npos; });
+    return eventually([&] { return get(node, path).contains(text); });
   }
 
  private:
@@ -72,14 +72,14 @@ TEST(ComparisonTest, AReplicaInTheMinorityTakesItselfOutOnEveryBackendWithALog) 
            "backend = { source = \"" + source + "\" }", "backend = \"pbft\"\nclients = \"r5\"",
            "backend = \"hotstuff\"\nclients = \"r5\""}) {
     SCOPED_TRACE(keys);
-    std::vector<std::string> faults(keys.find("clients") == std::string::npos ? 3 : 4, "DRIFT=0");
+    std::vector<std::string> faults(!keys.contains("clients") ? 3 : 4, "DRIFT=0");
     faults[2] = "DRIFT=1";
     const CounterCluster cluster{keys, faults, "300ms"};
     cluster.add();
     ASSERT_TRUE(cluster.shows("r3", "/metrics", "parley_replica_diverged{object=\"count\"} 1"));
     EXPECT_TRUE(cluster.shows("r3", "/readyz", "differed from the majority's"));
     EXPECT_TRUE(cluster.shows("r1", "/metrics", "parley_replica_diverged{object=\"count\"} 0"));
-    if (keys.find("chain") == std::string::npos) continue;
+    if (!keys.contains("chain")) continue;
     ASSERT_TRUE(cluster.shows("r3", "/readyz", "again after a rebuild"));
     EXPECT_EQ(cluster.verify().status, 3) << "although the master removes r3";
   }

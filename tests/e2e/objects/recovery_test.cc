@@ -38,10 +38,10 @@ class Cluster : public ShippedCluster {
     return reply;
   }
   bool logs(const std::string& node, const std::string& text) const {
-    return eventually([&] { return log_of(node).find(text) != std::string::npos; });
+    return eventually([&] { return log_of(node).contains(text); });
   }
   bool exports(const std::string& node, const std::string& sample) const {
-    return eventually([&] { return get(node, "/metrics").body.find(sample) != std::string::npos; });
+    return eventually([&] { return get(node, "/metrics").body.contains(sample); });
   }
 
   void back_up(const std::string& node) const {
@@ -208,8 +208,7 @@ TEST(UnmountedVolumeTest, AMajorityOfAFileThatOmitsANodeWithKeysFoundsNoStore) {
     cluster.start(node);
   }
   ASSERT_TRUE(eventually([&] {
-    return cluster.get("r2", "/readyz").body.find("3 of 3 nodes, and has none from r1.") !=
-           std::string::npos;
+    return cluster.get("r2", "/readyz").body.contains("3 of 3 nodes, and has none from r1.");
   }));
   cluster.start("r1");
   EXPECT_EQ(cluster.ask("r2", {"SET", "key", "value"}).text, "OK");
@@ -347,8 +346,8 @@ TEST(ConflictTest, AReturningNodeKeepsItsEntriesAndRaisesTheAlert) {
   EXPECT_TRUE(cluster.exports("r1", "parley_history_conflict{instance=\"kv\"} 1"));
   EXPECT_EQ(cluster.get("r1", "/readyz").status, 503);
   EXPECT_TRUE(eventually([&] {
-    return run_parley("status " + cluster.file()).output.find("on r1 contradict those of a peer") !=
-           std::string::npos;
+    return run_parley("status " + cluster.file())
+        .output.contains("on r1 contradict those of a peer");
   }));
   cluster.stop_all();
   const std::string state = cluster.folder() / "r1.state";
@@ -387,9 +386,8 @@ TEST(ConflictTest, TheSurvivorOfAReplacedMajorityKeepsItsDataAndSaysWhatToDo) {
   EXPECT_TRUE(cluster.logs("r1", "another history than that of r2, r3"));
   EXPECT_TRUE(cluster.exports("r1", "parley_history_conflict{instance=\"kv\"} 1"));
   EXPECT_EQ(cluster.get("r1", "/readyz").status, 503);
-  EXPECT_TRUE(eventually([&] {
-    return cluster.get("r2", "/readyz").body.find("founded without r1") != std::string::npos;
-  }));
+  EXPECT_TRUE(
+      eventually([&] { return cluster.get("r2", "/readyz").body.contains("founded without r1"); }));
   EXPECT_FALSE(cluster.find("r1", "acknowledged").first.empty());
 }
 

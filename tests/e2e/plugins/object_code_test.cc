@@ -63,8 +63,7 @@ class ObjectCodeTest : public testing::Test, public ProcessCluster {
     return reply;
   }
   bool shows(const std::string& node, const std::string& path, const std::string& text) const {
-    return eventually(
-        [&] { return http(metrics_.at(node), "GET", path).body.find(text) != std::string::npos; });
+    return eventually([&] { return http(metrics_.at(node), "GET", path).body.contains(text); });
   }
   void expect_store_is_served(const std::string& node) const {
     ASSERT_TRUE(shows(node, "/readyz?object=kv", "ready\n"));
@@ -263,7 +262,7 @@ TEST_P(PluginFaultTest, SuspendsOnlyItsObjectUntilABuildIsFixed) {
     // The node fails again by itself if the method has reached its log.
     ASSERT_TRUE(eventually([&] {
       call("r1", method);
-      return log_of("r1").find("the process ends") != std::string::npos;
+      return log_of("r1").contains("the process ends");
     }));
     EXPECT_GT(status_of("r1"), 0);
     EXPECT_THAT(log_of("r1"),

@@ -37,8 +37,7 @@ TEST_F(KeyRotationTest, OneCommandRotatesASharedDirectoryAndTheOldKeysStopWorkin
 
   kill_hard("r3");
   run_from("r3", old / "kv.toml");
-  EXPECT_TRUE(
-      eventually([&] { return log_of("r3").find("failed authentication") != std::string::npos; }));
+  EXPECT_TRUE(eventually([&] { return log_of("r3").contains("failed authentication"); }));
   EXPECT_EQ(http(metrics_["r3"], "GET", "/readyz").status, 503);
   kill_hard("r3");
 

@@ -119,7 +119,7 @@ class LoadedCluster : public KvCluster {
     return http(metrics_.at(node), "GET", "/metrics").body;
   }
   bool shows(const std::string& node, const std::string& sample) const {
-    return eventually([&] { return metrics(node).find('\n' + sample) != std::string::npos; });
+    return eventually([&] { return metrics(node).contains('\n' + sample); });
   }
 
   /// Stops the load. Every increment must have counted once, and no frame may have been rejected.

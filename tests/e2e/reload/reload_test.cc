@@ -84,7 +84,7 @@ TEST_F(ReloadTest, MovingToAnotherStoreIsNoLossOfDataAndLeavesNoMetrics) {
   edit("store = \"journal\"", "store = \"faulty\"");
   const Finished applied = run_parley("apply " + file());
   ASSERT_EQ(applied.status, 0) << applied.output;
-  EXPECT_TRUE(eventually([&] { return metrics("r2").find("kv#") == std::string::npos; }));
+  EXPECT_TRUE(eventually([&] { return !metrics("r2").contains("kv#"); }));
   for (const std::string& node : names) kill_hard(node);
   for (const std::string& node : names) start(node);
   for (const std::string& node : names) {
@@ -197,8 +197,7 @@ TEST_F(ReloadTest, ThePasswordAndTheLimitsChangeAndOpenConnectionsStay) {
     EXPECT_THAT(log_of("r2"), Not(HasSubstr(password)));
   }
   EXPECT_THAT(cli("r2", "SET large " + std::string(2'000, 'x')).output, Not("OK\n"));
-  EXPECT_TRUE(eventually(
-      [&] { return cli("r2", "INFO").output.find("maxmemory:67108864") != std::string::npos; }));
+  EXPECT_TRUE(eventually([&] { return cli("r2", "INFO").output.contains("maxmemory:67108864"); }));
   expect_nothing_lost(load);
 }
 

@@ -66,7 +66,7 @@ TEST_P(EntryPointsTest, AKeyLivesAsLongAsWasAskedAndThenExpires) {
     EXPECT_THAT(run("TYPE " + key), ::testing::HasSubstr("string"));
     // Only the reads themselves can log the time at which the key expires.
     run("PEXPIRE " + key + " 50");
-    EXPECT_TRUE(eventually([&] { return run("TYPE " + key).find("none") != std::string::npos; }));
+    EXPECT_TRUE(eventually([&] { return run("TYPE " + key).contains("none"); }));
   }
 }
 

@@ -104,15 +104,14 @@ TEST_F(OrderedMulticastProcessTest, AJoinerContinuesAfterTheStateThatAnApplicati
   ASSERT_EQ(give("c3", "'send(\"first\")'").status, 0);
   ASSERT_TRUE(eventually([&] {
     const std::string group = http(metrics_["c1"], "GET", "/programs/group/events?after=0").body;
-    return group.find("Cleanup_each") != std::string::npos;
+    return group.contains("Cleanup_each");
   }));
   embed("c4");
   // The joiner asks one member at a time, and the others refuse the state.
   const std::string state = "'state(1)' --file " + file_with({"\0state", 6});
   ASSERT_TRUE(eventually([&] {
     return std::ranges::any_of(std::array{"c1", "c2", "c3"}, [&](const char* node) {
-      return events(node).find("state_wanted(1)") != std::string::npos &&
-             give(node, state).status == 0;
+      return events(node).contains("state_wanted(1)") && give(node, state).status == 0;
     });
   }));
   ASSERT_TRUE(embedded_sees({"joined"}));

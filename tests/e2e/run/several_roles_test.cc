@@ -18,7 +18,7 @@ class SeveralRolesTest : public ProgramTest {
     return eventually([&] {
       const std::string body =
           http(metrics_[node], "GET", "/programs/two_roles/events?after=0").body;
-      return body.find(event) != std::string::npos;
+      return body.contains(event);
     });
   }
 };

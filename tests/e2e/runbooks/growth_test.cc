@@ -159,15 +159,13 @@ TEST_F(GrowthTest, ANodeThatMissedTheReloadRejoinsWhenItIsReloaded) {
   run("keys gen " + cluster.file());
   // The leader must know the new node, so the node that is left out is a follower.
   const bool r3_leads =
-      cluster.get("r3", "/metrics").body.find("parley_is_leader{instance=\"kv\"} 1") !=
-      std::string::npos;
+      cluster.get("r3", "/metrics").body.contains("parley_is_leader{instance=\"kv\"} 1");
   const std::string late = r3_leads ? "r2" : "r3";
   const std::string other = r3_leads ? "r3" : "r2";
   reload({"r1", other});
   start({"r4"});
   change_members("kv add r4", {"r1", other});
-  EXPECT_TRUE(eventually(
-      [&] { return cluster.log_of(late).find("file has only 3") != std::string::npos; }));
+  EXPECT_TRUE(eventually([&] { return cluster.log_of(late).contains("file has only 3"); }));
   EXPECT_EQ(cluster.get(late, "/metrics").status, 200);
   EXPECT_EQ(throw_bytes(cluster.resp(late), "SET k v\r\nQUIT\r\n"), "+OK\r\n+OK\r\n");
   reload({late});

@@ -56,7 +56,7 @@ class RecordedStoreTest : public testing::TestWithParam<std::string> {
                       const std::string& output) {
     return eventually([&] {
       const HttpReply events = http(address, "GET", "/programs/" + program + "/events?after=0");
-      return events.body.find(output) != std::string::npos;
+      return events.body.contains(output);
     });
   }
 };

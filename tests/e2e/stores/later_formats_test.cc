@@ -22,8 +22,7 @@ void expect_recorded_metrics(const RecordedCluster& cluster, const std::string& 
     if (line.starts_with("parley_cluster_version{object=\"kv\"}"))
       line = line.substr(0, line.rfind(' ') + 1) + std::to_string(cluster_version_supported);
     EXPECT_TRUE(eventually([&] {
-      return http(cluster.metrics().at(node), "GET", "/metrics").body.find(line) !=
-             std::string::npos;
+      return http(cluster.metrics().at(node), "GET", "/metrics").body.contains(line);
     })) << line;
   }
 }

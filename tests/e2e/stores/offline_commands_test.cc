@@ -45,7 +45,7 @@ fs::path node_with(const RecordedCluster& cluster, const std::string& text) {
   for (const char* node : {"r1", "r2", "r3"}) {
     const fs::path directory = cluster.folder() / "data" / node;
     for (const auto& [path, content] : contents_of(directory)) {
-      if (content.find(text) != std::string::npos) return directory;
+      if (content.contains(text)) return directory;
     }
   }
   ADD_FAILURE() << "no node holds " << text;
@@ -129,7 +129,7 @@ TEST_P(DamagedDirectoryTest, VerifyNamesWhatIsWrong) {
   }
   fs::path log;
   for (const auto& [path, content] : contents_of(node_)) {
-    if (content.find("late-value") != std::string::npos) log = path;
+    if (content.contains("late-value")) log = path;
   }
   std::ofstream{log, std::ios::app | std::ios::binary} << "half a record";
   Finished verified = verify(node_);

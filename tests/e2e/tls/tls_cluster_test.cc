@@ -111,9 +111,8 @@ class TlsClusterTest : public ::testing::Test, public ProcessCluster {
     EXPECT_TRUE(stores("r1", "confidential-later-key", "confidential-later-value"));
     start("r3");
     for (const std::string& node : nodes) {
-      EXPECT_TRUE(eventually([&] {
-        return redis(node, "GET confidential-later-key").find("later-value") != std::string::npos;
-      }));
+      EXPECT_TRUE(eventually(
+          [&] { return redis(node, "GET confidential-later-key").contains("later-value"); }));
     }
     nodes_.clear();
     std::string recorded;
@@ -151,8 +150,7 @@ TEST_F(TlsClusterTest, ANodeOfAnotherCaIsRefusedWithALogLineAndAMetric) {
   start("r1");
   start("r2");
   EXPECT_TRUE(eventually([&] {
-    return nodes_.at("r1").output().find("the certificate for 'r2' was not issued by a CA") !=
-           std::string::npos;
+    return nodes_.at("r1").output().contains("the certificate for 'r2' was not issued by a CA");
   }));
   const std::string metrics = http(addresses_["r1"].metrics, "GET", "/metrics").body;
   EXPECT_THAT(metrics, ::testing::ContainsRegex("refused_total.reason=\"certificate\". [1-9]"));

@@ -216,7 +216,7 @@ TEST_F(CheckHierarchyTest, TheTestsOfEveryExampleHold) {
       continue;
     const Finished run = run_parley("check " + entry.path().string());
     EXPECT_EQ(run.status, 0) << run.output;
-    tests += run.output.find("holds within these bounds") != std::string::npos ? 1 : 0;
+    tests += run.output.contains("holds within these bounds") ? 1 : 0;
   }
   EXPECT_GE(tests, 14U);
 }
@@ -238,7 +238,7 @@ TEST_F(CheckHierarchyTest, OrderedMulticastKeepsABatchThroughALateJoin) {
   for (std::string line; std::getline(lines, line);) {
     for (const char* word :
          {"overlay.pf", "HeardOf", "Missing", "Push[x]", "Cached", "WORKLOAD WHEN"}) {
-      if (line.find(word) != std::string::npos && !line.starts_with("    intset")) line.clear();
+      if (line.contains(word) && !line.starts_with("    intset")) line.clear();
     }
     source.append(line).append("\n");
   }

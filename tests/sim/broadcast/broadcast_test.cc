@@ -297,7 +297,7 @@ TEST(BroadcastTest, TheSameRunsCatchSeededBugs) {
 }
 
 bool warns(const DeploymentReading& reading) {
-  return reading.report().find("warning[D0019]") != std::string::npos;
+  return reading.report().contains("warning[D0019]");
 }
 
 TEST(IdleSettingsTest, ASettingGetsAWarningIfAndOnlyIfNoValueTravelsDifferently) {
@@ -325,7 +325,7 @@ TEST(IdleSettingsTest, ASettingGetsAWarningIfAndOnlyIfNoValueTravelsDifferently)
               .directions.front()
               .statements.front()
               .dissemination.value;
-      EXPECT_EQ(explained.find("has no effect") != std::string::npos, is_idle) << explained;
+      EXPECT_EQ(explained.contains("has no effect"), is_idle) << explained;
       EXPECT_TRUE(!is_idle || explained.starts_with("to all verifiers;")) << explained;
     }
   }

@@ -80,7 +80,7 @@ TEST(ClusterPastTest, ANodeWithAReplacedDiskIsAnOrdinaryMemberAfterItsRepair) {
     cluster.start({r1});
     if (stops_in_third_step) {
       const std::string line = "r1: revision 1 is at step 3 of 3";
-      ASSERT_TRUE(cluster.await([&] { return cluster.log.find(line) != std::string::npos; }));
+      ASSERT_TRUE(cluster.await([&] { return cluster.log.contains(line); }));
     }
     cluster.act([] {}, stops_in_third_step ? 500ms : 15s);
     cluster.kill({r1});
@@ -108,7 +108,7 @@ TEST(ClusterPastTest, ALeaderThatIsBeingRemovedRepeatsAFailedTransfer) {
     smaller.nodes.erase(leader);
     const PrincipalId successor = smaller.nodes.members().front();
     cluster.on_message = [&](PrincipalId node, const std::string& text) {
-      if (node != leader || text.find("remove member") == std::string::npos) return;
+      if (node != leader || !text.contains("remove member")) return;
       World& world = cluster.nodes.world();
       cluster.nodes.hosts().schedule(delay, [&] { world.pause(successor, world.now() + 1s); });
     };

@@ -267,7 +267,7 @@ TEST(NodeCoverageTest, TheSeedChoosesTheSequenceOfPluginBuilds) {
     const RunReport run = lab.simulator->run(plan, seed);
     EXPECT_FALSE(run.violation) << seed << ": " << run.violation->message;
     for (const std::string& line : run.log) {
-      if (line.find("hosts get plugin build") != std::string::npos) sequences[seed] += line.back();
+      if (line.contains("hosts get plugin build")) sequences[seed] += line.back();
     }
   }
   EXPECT_EQ(sequences, (Names{"1", "2", "12", "10"}));

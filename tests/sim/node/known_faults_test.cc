@@ -150,7 +150,7 @@ bool shows(const RunReport& run, const KnownFault& fault) {
     return false;
   auto event = fault.events.begin();
   for (const std::string& line : run.log) {
-    if (event != fault.events.end() && line.find(*event) != std::string::npos) ++event;
+    if (event != fault.events.end() && line.contains(*event)) ++event;
   }
   return event == fault.events.end();
 }

@@ -112,7 +112,7 @@ class Founders final : private ClusterObserver {
     return setting;
   }
   void on_logged(PrincipalId node, const std::string& message) override {
-    if (message.find("computed another result") != std::string::npos) outvoted.insert(node);
+    if (message.contains("computed another result")) outvoted.insert(node);
   }
 
   Prng prng_;
@@ -219,7 +219,7 @@ TEST(UnconfirmedStateTest, ABranchIsRefusedUnlessItsMethodIsParleys) {
         },
         1s);
     EXPECT_EQ(successful_outcome(answer).has_value(), build != recompiled);
-    EXPECT_EQ(answer.refusal.find("different builds") != std::string::npos, build == recompiled);
+    EXPECT_EQ(answer.refusal.contains("different builds"), build == recompiled);
   }
 }
 

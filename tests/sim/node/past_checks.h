@@ -146,7 +146,7 @@ class Checks {
       if (faults != faults_) return;
       ++healthy_verdicts_;
       const auto since = std::span{cluster_.acknowledged}.subspan(first);
-      if (std::ranges::count(since, node, &Cluster::Write::node) == 0)
+      if (!std::ranges::contains(since, node, &Cluster::Write::node))
         violate("healthy_is_true", name_of(node) + " said healthy, and took no write for 5 s");
     });
   }

@@ -16,7 +16,7 @@ using whole_cluster::Cluster;
 using whole_cluster::kv;
 
 inline bool says(const std::string& message, std::string_view words) {
-  return message.find(words) != std::string::npos;
+  return message.contains(words);
 }
 
 class Operator {

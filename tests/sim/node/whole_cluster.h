@@ -87,9 +87,7 @@ class Cluster final : private ClusterObserver {
   }
   /// Whether the key is anywhere in the node's logs.
   bool stores(PrincipalId node, const std::string& key) {
-    const auto has = [&](const Bytes& bytes) {
-      return text_of(bytes).find(key) != std::string::npos;
-    };
+    const auto has = [&](const Bytes& bytes) { return text_of(bytes).contains(key); };
     return std::ranges::any_of(disk(node).recover(), [&](const auto& each) {
       return std::ranges::any_of(each.second.snapshot_chunks, has) ||
              std::ranges::any_of(each.second.records, has, &Recovered::Record::bytes);
@@ -105,17 +103,16 @@ class Cluster final : private ClusterObserver {
       return false;
     Bytes state;
     replica->snapshot(state);
-    return std::ranges::all_of(keys, [&](const std::string& key) {
-      return text_of(state).find(key) != std::string::npos;
-    });
+    return std::ranges::all_of(
+        keys, [&](const std::string& key) { return text_of(state).contains(key); });
   }
   bool are_all_members() {
     const auto is_back = [&](PrincipalId node) { return is_member_with(node, {}); };
     return await([&] { return std::ranges::all_of(all, is_back); }, 90s);
   }
   bool reports_writes_set_aside(PrincipalId node) const {
-    return std::ranges::count(nodes.control(node).status().conditions(), "writes_set_aside",
-                              &dashboard::ConditionView::name) > 0;
+    return std::ranges::contains(nodes.control(node).status().conditions(), "writes_set_aside",
+                                 &dashboard::ConditionView::name);
   }
   void cut_off(PrincipalId node, bool is_cut = true) {
     for (const PrincipalId other : all) {

@@ -143,7 +143,7 @@ TEST(ApplySimulationTest, APlanRefusesNodesForWhichAHierarchyHasNoRoom) {
     const std::string text =
         plan.ok() ? testing::PrintToString(plan->warnings) : plan.error().message;
     EXPECT_EQ(plan.ok(), row.is_accepted) << text;
-    EXPECT_EQ(text.find("no room for c7:") != std::string::npos, row.names_c7) << text;
+    EXPECT_EQ(text.contains("no room for c7:"), row.names_c7) << text;
   }
 }
 

@@ -94,7 +94,7 @@ TEST(StorageSimulationSeeds, ACrashDuringAChangeOfMembersLeavesALeaderToElect) {
   const FaultClass wanted[] = {FaultClass::CrashRestart, FaultClass::ChangeMembers,
                                FaultClass::SlowDisk, FaultClass::Loss, FaultClass::Reorder};
   std::erase_if(plan.faults,
-                [&](const auto& each) { return std::ranges::count(wanted, each.fault) == 0; });
+                [&](const auto& each) { return !std::ranges::contains(wanted, each.fault); });
   for (WorkloadPlan& workload : plan.workloads) workload.clients = 2;
   const CampaignReport report =
       run_campaign(*lab.simulator, plan, {.seeds = 550, .jobs = 2}, [](const CampaignReport&) {});

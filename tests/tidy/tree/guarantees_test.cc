@@ -38,7 +38,7 @@ std::map<std::string, std::size_t> promises_in(const std::vector<std::string>& l
 
 bool has_check(const Sources& sources, const std::string& name) {
   const auto names_it = [quoted = '"' + name + '"'](const std::string& line) {
-    return line.find(quoted) != std::string::npos;
+    return line.contains(quoted);
   };
   return std::ranges::any_of(sources, [&](const Source& file) {
     return file.in("apps/lab") && file.is_cpp() && std::ranges::any_of(file.lines, names_it);

@@ -68,7 +68,7 @@ std::string broken_links(const Sources& sources) {
         const std::string link = line.substr(at + 2, line.find(')', at) - at - 2);
         const std::string target =
             link.starts_with('#') ? page.path + link : (folder / link).lexically_normal().string();
-        if (link.find("://") != std::string::npos || targets.contains(target)) continue;
+        if (link.contains("://") || targets.contains(target)) continue;
         findings.push_back({page.path, number, "no file or heading for " + link});
       }
     }
@@ -109,8 +109,7 @@ std::vector<std::string> words_of(const std::string& line) {
   for (const unsigned char letter : line) {
     if (letter == '`') in_code = !in_code;
     if (in_code) continue;
-    const bool separates =
-        std::string_view{"()[],;:*'"}.find(static_cast<char>(letter)) != std::string_view::npos;
+    const bool separates = std::string_view{"()[],;:*'"}.contains(static_cast<char>(letter));
     text += separates ? ' ' : static_cast<char>(std::tolower(letter));
   }
   std::vector<std::string> words;

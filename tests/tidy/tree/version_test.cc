@@ -92,8 +92,7 @@ TEST(VersionTest, TheTableOfClusterVersionsListsEveryGate) {
       std::string name, sign;
       int version = 0;
       std::istringstream{line.substr(at + declaration.size())} >> name >> sign >> version;
-      if (name.find("cluster_version") == std::string::npos && !name.starts_with("version_with_"))
-        continue;
+      if (!name.contains("cluster_version") && !name.starts_with("version_with_")) continue;
       EXPECT_TRUE(homes.contains(file.path)) << file.path << " declares the gate " << name;
       declared[name == "cluster_version" ? "valkey::" + name : name] = version;
     }

@@ -222,7 +222,7 @@ TEST(AmplificationTest, ConstantCommandsCopyNoValueAndLinearOnesChargeTheirWork)
     const std::size_t peak =
         peak_of([&] { reply = store().run(state, Store::view(words), meter); });
     EXPECT_FALSE(is_failure(reply)) << example << ": " << print_reply(reply);
-    if (std::ranges::count(linear, example) > 0) {
+    if (std::ranges::contains(linear, example)) {
       EXPECT_GE(meter.steps(), elements) << example;
     } else {
       EXPECT_LE(peak, overhead) << example;

@@ -73,8 +73,7 @@ TEST_F(BudgetTest, AtTheQuotaWorkersTakeJobsAndProducersAreRefused) {
          {say("xreadgroup group g w count 1 streams jobs >"), say("blmove wait mine left right 0"),
           eval(take_job), eval("#!lua\n" + take_job),
           together({"parley.exec", "0"}, {{"eval", take_job, "0"}})}) {
-      EXPECT_EQ(reply.find("(error)") == std::string::npos, version == version_with_budgets)
-          << reply;
+      EXPECT_EQ(!reply.contains("(error)"), version == version_with_budgets) << reply;
     }
   }
   EXPECT_MENTIONS(say("xautoclaim jobs g other 0 0"), "1000000-0");

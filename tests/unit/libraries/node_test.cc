@@ -83,7 +83,7 @@ class EmbeddedNodeTest : public testing::Test {
     out << "schema = 1\n[deployment]\nname = 'test'\ndata_dir = 'data'\n[principals]\n";
     for (int i = 1; i <= count; ++i) {
       out << 'r' << i << " = { address = '" << support::free_address() << "'";
-      if (tables.find("[resp]") != std::string::npos) {
+      if (tables.contains("[resp]")) {
         out << ", resp = '" << ports_.emplace_back(support::free_address()) << "'";
       }
       out << " }\n";

@@ -20,7 +20,7 @@ Numbers interface_columns(const Instance& instance, const Columns& columns) {
   Numbers found{columns.lives, columns.faulty, columns.revealed};
   for (std::uint32_t record = 0; record < program.records.size(); ++record) {
     const auto carries = [&](const std::vector<Carrier>& carriers) {
-      return std::ranges::count(carriers, record, &Carrier::record) > 0;
+      return std::ranges::contains(carriers, record, &Carrier::record);
     };
     const Type type{.kind = TypeKind::Record, .index = record};
     if (shape.awaited[record] || program.records[record].proved ||
@@ -58,7 +58,7 @@ Numbers unread_columns(const Instance& instance, const Columns& columns,
   }
   const Numbers interface = interface_columns(instance, columns);
   std::erase_if(found, [&](std::uint32_t column) {
-    return visible[column] || std::ranges::count(interface, column) > 0;
+    return visible[column] || std::ranges::contains(interface, column);
   });
   return found;
 }
@@ -76,7 +76,7 @@ LocalSteps::LocalSteps(Shared& shared, std::uint32_t member) : shared_(shared), 
     for (std::uint32_t i = 0; i < program.roles[act.role].variables.size(); ++i) {
       const std::uint32_t column = shared.states.columns.roles[act.role].variables + i;
       const bool is_read = (uses.variables & variable_bit(i)) != 0;
-      if (is_read && std::ranges::count(shared.dropped_columns, column) > 0)
+      if (is_read && std::ranges::contains(shared.dropped_columns, column))
         dropped.push_back(column);
     }
   }
@@ -164,8 +164,7 @@ void LocalSteps::need_bindings(std::uint32_t offer) {
   const Act& act = act_of(offer);
   if (act.kind != ActKind::Fire) return;
   const std::uint32_t column = shared_.states.columns.roles[act.role].fired + act.transition;
-  if (std::ranges::count(shared_.dropped_columns, column) > 0)
-    shared_.needed_columns.insert(column);
+  if (std::ranges::contains(shared_.dropped_columns, column)) shared_.needed_columns.insert(column);
 }
 
 /// Whether the steps by which the state was found include the offer.

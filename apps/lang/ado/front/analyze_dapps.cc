@@ -101,7 +101,7 @@ void SourceAnalyzer::check_refinement(const DAppSource& source) {
     const std::string wanted = signature_text(program_, *method);
     const std::string found = signature_text(program_, procedure);
     // A type that has an error is shown as '?'.
-    if (wanted == found || (wanted + found).find('?') != std::string::npos) continue;
+    if (wanted == found || (wanted + found).contains('?')) continue;
     diagnostics_
         .error("A0041", source.procedures[i].head,
                std::string{"expected "}.append(wanted).append(", found ").append(found))

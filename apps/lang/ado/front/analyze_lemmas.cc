@@ -9,7 +9,7 @@ namespace parley::ado::front {
 
 std::size_t SourceAnalyzer::add_field(std::uint32_t record, Slot field, std::uint32_t symbol) {
   std::vector<Slot>& fields = program_.records[record].fields;
-  while (std::ranges::count(fields, field.name, &Slot::name) > 0) field.name += '_';
+  while (std::ranges::contains(fields, field.name, &Slot::name)) field.name += '_';
   fields.push_back(std::move(field));
   field_symbols_[record].push_back(symbol == nowhere ? types_.at("Status").symbol : symbol);
   return fields.size() - 1;

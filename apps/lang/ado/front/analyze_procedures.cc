@@ -237,7 +237,7 @@ void SourceAnalyzer::graph_label(const StatementSource& source, Scope& scope) {
               " would miss this block");
   }
   const std::vector<std::uint32_t> outer = routine_.labels;
-  if (std::ranges::count(outer, label.index) == 0) routine_.labels.push_back(label.index);
+  if (!std::ranges::contains(outer, label.index)) routine_.labels.push_back(label.index);
   graph_block(source.inner, scope);
   routine_.labels = outer;
   const std::uint32_t after = new_block();

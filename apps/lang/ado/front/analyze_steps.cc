@@ -96,7 +96,7 @@ SourceAnalyzer::Answer SourceAnalyzer::remote_step(const Tree& tree, Scope& scop
 std::uint32_t SourceAnalyzer::part_named(const Tree& tree, const Scope& scope) {
   const bool is_own = tree.form == syntax::Form::Field && is_this(tree.operands.front());
   const bool is_name = tree.form == syntax::Form::Name &&
-                       std::ranges::count(scope.locals, tree.text, &Scope::Local::name) == 0;
+                       !std::ranges::contains(scope.locals, tree.text, &Scope::Local::name);
   const auto found = is_own || is_name ? parts_.find(tree.text) : parts_.end();
   if (found == parts_.end()) return nowhere;
   use(tree.name_span, found->second.symbol);

@@ -193,7 +193,7 @@ Expr SourceAnalyzer::own_call(const Tree& tree, Scope& scope, const Type& expect
     return unsupported(tree.span, text);
   const std::string capitals = in_capitals(text);
   if (text == "hash" ||
-      (capitals != text && std::ranges::count(mommie::builtin_functions(), capitals) > 0)) {
+      (capitals != text && std::ranges::contains(mommie::builtin_functions(), capitals))) {
     diagnostics_.error("M0123", tree.name_span, "'" + text + "' is not declared")
         .suggest(text == "hash" ? "a Map takes any value as its key"
                                 : "did you mean '" + capitals + "'?");

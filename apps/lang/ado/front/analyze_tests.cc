@@ -51,7 +51,7 @@ void SourceAnalyzer::define_test(const TestSource& source) {
   // Constants come first, because the other lines may use their values.
   const auto is_constant = [&](const syntax::TestLine& line) {
     return line.word == "=" && constants_.contains(line.name.text) &&
-           std::ranges::count(parts, line.name.text, &Part::name) == 0;
+           !std::ranges::contains(parts, line.name.text, &Part::name);
   };
   for (const syntax::TestLine& line : source.lines) {
     if (is_constant(line)) test_value(line, program_.tests.back(), scope);

@@ -57,7 +57,7 @@ struct Model {
   std::vector<std::string> expected{};
 
   bool expects(const std::string& property) const {
-    return std::ranges::count(expected, property) > 0;
+    return std::ranges::contains(expected, property);
   }
 };
 

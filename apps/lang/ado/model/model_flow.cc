@@ -63,8 +63,8 @@ bool Flow::must_stop(std::uint32_t output, std::uint32_t origin) const {
   return std::ranges::any_of(step.labels, [&](std::uint32_t label) {
     const auto is_outside = [&](std::uint32_t transition) {
       return transition < Procedure::first_step_input ||
-             std::ranges::count(procedure_.steps[transition - Procedure::first_step_input].labels,
-                                label) == 0;
+             !std::ranges::contains(
+                 procedure_.steps[transition - Procedure::first_step_input].labels, label);
     };
     const auto leaves = [&](std::uint32_t next) {
       return next < Procedure::first_step_output || is_outside(transition_after(next));

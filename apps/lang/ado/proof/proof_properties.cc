@@ -111,7 +111,7 @@ Expr ProofBuilder::view(std::size_t index) {
   for (const CallTable& table : tables_) {
     const Expr key = bound({TypeKind::Bytes});
     const Expr is_inside = is_at(table, value_at(table.running, key), [&](std::uint32_t step) {
-      return std::ranges::count(table.procedure.steps[step].labels, label) > 0;
+      return std::ranges::contains(table.procedure.steps[step].labels, label);
     });
     const Expr busy = keys_of(table.running);
     clients = operation(is_idle ? Op::Without : Op::Union, clients.type,

@@ -31,7 +31,7 @@ void AdoClaims::describe_object(const std::string& type, Subject& subject) const
     subject.unchecked.emplace_back(too_large_to_prove);
     return;
   }
-  if (std::ranges::count(module_->objects, type, &ado::ObjectType::name) > 0) {
+  if (std::ranges::contains(module_->objects, type, &ado::ObjectType::name)) {
     if (const auto wrapper = wrapper_of(type)) describe(*wrapper, true, subject);
     return;
   }
@@ -62,7 +62,7 @@ bool AdoClaims::describe_dapp(const std::string& name, bool inherits, Subject& s
 /// An inherited property keeps the place at which its ADO declares it.
 bool AdoClaims::is_of_object(const ado::Property& property) const {
   const auto declares_it = [&](const std::vector<ado::Property>& list) {
-    return std::ranges::count(list, property.span, &ado::Property::span) > 0;
+    return std::ranges::contains(list, property.span, &ado::Property::span);
   };
   for (std::size_t i = 0; i < module_->dapps.size(); ++i) {
     if (!module_->dapps[i].is_generated) continue;
@@ -74,7 +74,7 @@ bool AdoClaims::is_of_object(const ado::Property& property) const {
 
 bool AdoClaims::is_expected_to_fail(std::size_t dapp, const ado::Property& property) const {
   return std::ranges::any_of(module_->tests, [&](const ado::Test& test) {
-    return test.dapp == dapp && std::ranges::count(test.expected, property.name) > 0;
+    return test.dapp == dapp && std::ranges::contains(test.expected, property.name);
   });
 }
 
@@ -96,8 +96,8 @@ void AdoClaims::describe(std::size_t dapp, bool inherits, Subject& subject) cons
   for (const ado::Property& property : claimed_by(dapp)) {
     if (!inherits && is_of_object(property)) continue;
     const mommie::Definition& definition = view.definitions[property.definition];
-    const bool is_lemma = std::ranges::count(declared.properties, property.definition,
-                                             &ado::Property::definition) == 0;
+    const bool is_lemma = !std::ranges::contains(declared.properties, property.definition,
+                                                 &ado::Property::definition);
     // The state of a specification exists only in the proof.
     bool is_stored = true;
     mommie::for_each_expression(definition.value, [&](const mommie::Expr& part) {

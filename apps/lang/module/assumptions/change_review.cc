@@ -180,8 +180,8 @@ class ChangeReview {
 
   void review_violation(const Diagnostic& violation) {
     const bool is_known =
-        running_.file != nullptr && std::ranges::count(running_.file->violations(),
-                                                       violation.message, &Diagnostic::message) > 0;
+        running_.file != nullptr &&
+        std::ranges::contains(running_.file->violations(), violation.message, &Diagnostic::message);
     (is_known || violation.code != codes::proof_does_not_apply ? review_.warnings
                                                                : review_.refusals)
         .push_back("no proof applies to " + violation.message + " (" + violation.code + "); " +

@@ -52,7 +52,7 @@ std::set<SourceSpan> constant_overflows(const mommie::Program& program,
   std::set<SourceSpan> undefined;
   mommie::Evaluator evaluator{program, constants, nullptr, sha256};
   for_each_evaluated(program, roles, [&](const Expr& part) {
-    if (std::ranges::count(computing, part.op) == 0) return;
+    if (!std::ranges::contains(computing, part.op)) return;
     if (part.op != Op::Definition) arithmetic.insert(part.span);
     if (!mommie::depends_only_on_constants(program, part)) return;
     evaluator.evaluate_alone(part);

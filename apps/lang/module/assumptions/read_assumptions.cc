@@ -41,7 +41,7 @@ bool can_change(const DAppEntry& entry, const std::string& object) {
     if (step.method == ado::nowhere) return false;
     const ado::ObjectType& type = code.module().objects[code.dapp().parts[step.part].object];
     return !type.methods[step.method].reads_only &&
-           std::ranges::count(entry.parts[step.part].objects, object) > 0;
+           std::ranges::contains(entry.parts[step.part].objects, object);
   };
   return std::ranges::any_of(code.dapp().procedures, [&](const ado::Procedure& procedure) {
     return std::ranges::any_of(procedure.steps, changes_it);
@@ -95,7 +95,7 @@ class AssumptionsReader {
           mommie::file_of(program, place, reading_.program_sources[table.source - 1].name) +
           " does not overflow, although this file gives it a constant of 2^31 or more (to have "
           "that proved, make the value the constant's default)";
-      if (std::ranges::count(subject.unchecked, line) == 0) subject.unchecked.push_back(line);
+      if (!std::ranges::contains(subject.unchecked, line)) subject.unchecked.push_back(line);
     }
     if (!computed_.insert(title).second) return;
     for (SourceSpan place : constant_overflows(program, constants, roles)) {
@@ -249,7 +249,7 @@ class AssumptionsReader {
           "give each DApp objects of its own");
     }
     for (const std::string& object : objects) {
-      if (std::ranges::count(served_, object) == 0 ||
+      if (!std::ranges::contains(served_, object) ||
           std::ranges::all_of(definition_of(object).type().methods, &ado::Signature::reads_only))
         continue;
       add(object, "clients can change its part '" + object + "', because `serve` lists it",

@@ -101,7 +101,7 @@ class DAppBinder {
     const std::vector<std::string> names = names_of_entries(dapp_.parts);
     bool is_right = true;
     for (const TomlEntry& entry : given->value.entries) {
-      if (std::ranges::count(names, entry.key) > 0) continue;
+      if (std::ranges::contains(names, entry.key)) continue;
       report(entry.key_span, dapp_.name + " has no part '" + printable(entry.key) + '\'')
           .suggest(example_of_parts());
       is_right = false;
@@ -155,7 +155,7 @@ class DAppBinder {
     const auto object = std::ranges::find(objects, name.text, &ObjectEntry::name);
     if (object == objects.end()) {
       // An object with an error of its own was not added.
-      const bool is_claimed = std::ranges::count(reading_.instances, name.text) > 0;
+      const bool is_claimed = std::ranges::contains(reading_.instances, name.text);
       if (is_claimed && reading_.diagnostics.has_errors()) return false;
       reading_.diagnostics
           .error(codes::unknown_instance, name.span,

@@ -169,7 +169,7 @@ std::vector<Guesses::Row> Guesses::rows_in(Table& table, StateSample& state) {
     const Row row = row_at(table, evaluator, undefined);
     // A lemma must be defined in every state, reachable or not.
     table.usable &= ~undefined;
-    if (std::ranges::count(rows, row) == 0) rows.push_back(row);
+    if (!std::ranges::contains(rows, row)) rows.push_back(row);
     return true;
   });
   return rows;

@@ -216,7 +216,7 @@ std::vector<std::string> Phrase::filled(const std::vector<Name>& names) const {
     }
     const Name& gap = gaps[uses.size()];
     for (std::size_t i = 0; i < names.size(); ++i) {
-      if (names[i].type != gap.type || std::ranges::count(uses, i) > 0) continue;
+      if (names[i].type != gap.type || std::ranges::contains(uses, i)) continue;
       if (gap.role != nowhere && gap.role != names[i].role) continue;
       uses.push_back(i);
       extend();

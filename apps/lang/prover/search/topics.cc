@@ -198,7 +198,7 @@ class TopicWriter {
       for (const Name& key : keys) {
         const std::string entry = map.text + '[' + key.text + ']';
         if (key.type != wanted || is_narrow(key.type) != is_narrow(wanted) ||
-            std::ranges::count(thing.own, entry, &Name::text) > 0)
+            std::ranges::contains(thing.own, entry, &Name::text))
           continue;
         result.push_back(extended(thing, key.text + " IN KEYS(" + map.text + ')',
                                   parts_of(entry, map.type.arguments[1])));
@@ -415,16 +415,16 @@ class TopicWriter {
       if (!constraints[i].empty()) {
         inside.append(constraints[i]).append("; ");
         strength += 2;
-      } else if (std::ranges::count(issuers.any_fields, i) > 0) {
+      } else if (std::ranges::contains(issuers.any_fields, i)) {
         inside.append(record.fields[i].name).append(" == ANY; ");
       }
     }
-    const bool counts = inside.find('+') != std::string::npos;
+    const bool counts = inside.contains('+');
     // A guess about the statement itself says better that none has the value of a variable.
     const std::string text =
         "PUBLISHED [" + who + "] " + record.name + (inside.empty() ? "" : " {{ " + inside + "}}");
     add({text, "NOT " + text, pattern_cost - strength, pattern_cost + strength, counts,
-         counts || issuers.is_quorum || inside.find("].") != std::string::npos});
+         counts || issuers.is_quorum || inside.contains("].")});
   }
 
   /// What must have been published: the statements that the program's transitions wait for.

@@ -109,7 +109,7 @@ int make_error_reply(lua_State* lua) {
   if (text.starts_with('-')) text.remove_prefix(1);
   text = text.substr(0, text.find_last_not_of("\r\n") + 1);
   // The first word of several is the error's code.
-  const bool has_code = text.find(' ') != std::string_view::npos;
+  const bool has_code = text.contains(' ');
   push_field_table(lua, "err", has_code ? std::string{text} : "ERR " + std::string{text});
   return 1;
 }

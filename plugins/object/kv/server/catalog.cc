@@ -11,7 +11,7 @@ namespace {
 
 /// Whether the name is among those of the list, which has spaces between them.
 bool is_listed(std::string_view name, std::string_view list) {
-  if (name.empty() || name.find(' ') != std::string_view::npos) return false;
+  if (name.empty() || name.contains(' ')) return false;
   for (std::size_t at = list.find(name); at != std::string_view::npos;
        at = list.find(name, at + 1)) {
     const std::size_t end = at + name.size();
@@ -182,8 +182,7 @@ void use_key_options(std::string_view name, Words words, std::vector<KeyUse>& us
 }
 
 const CategoryRow* category_row_of(std::string_view name) {
-  const std::string_view parent =
-      name.find('|') == std::string_view::npos ? "" : take_token(name, '|');
+  const std::string_view parent = !name.contains('|') ? "" : take_token(name, '|');
   for (const CategoryRow& row : category_rows) {
     if (row.parent == parent && is_listed(name, row.names)) return &row;
   }
@@ -193,7 +192,7 @@ const CategoryRow* category_row_of(std::string_view name) {
 }  // namespace
 
 bool has_subcommands(std::string_view name) {
-  return !name.empty() && std::ranges::count(category_rows, name, &CategoryRow::parent) > 0;
+  return !name.empty() && std::ranges::contains(category_rows, name, &CategoryRow::parent);
 }
 
 std::string full_name_of(Words words) {
@@ -284,7 +283,7 @@ bool reads_unnamed_keys(std::string_view name, Words words) {
   if (!name.starts_with("sort")) return false;
   for (std::size_t i = 2; i + 1 < words.size(); ++i) {
     const bool takes_pattern = is_word(words[i], "by") || is_word(words[i], "get");
-    if (takes_pattern && words[i + 1].find('*') != std::string_view::npos) return true;
+    if (takes_pattern && words[i + 1].contains('*')) return true;
   }
   return false;
 }

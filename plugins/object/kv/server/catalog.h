@@ -58,7 +58,7 @@ struct KeyUse {
   std::string_view key;
   std::string_view flags;  ///< As COMMAND GETKEYSANDFLAGS names them: "RW access update".
 
-  bool needs_read() const { return flags.find("access") != std::string_view::npos; }
+  bool needs_read() const { return flags.contains("access"); }
   bool needs_write() const { return !flags.starts_with("RO"); }
 };
 

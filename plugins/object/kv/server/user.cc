@@ -56,9 +56,7 @@ std::string_view Selector::add_keys(std::string_view rule) {
     return "Adding a pattern after the * pattern (or the 'allkeys' flag) is not valid and does not "
            "have any effect. Try 'resetkeys' to start with an empty list of patterns";
   }
-  std::string added = letters.find('w') == std::string::npos   ? "%R"
-                      : letters.find('r') == std::string::npos ? "%W"
-                                                               : "";
+  std::string added = !letters.contains('w') ? "%R" : !letters.contains('r') ? "%W" : "";
   added += pattern;
   const auto same = std::ranges::find(
       keys_, pattern, [](std::string_view key) { return key.substr(key.find('~')); });
@@ -67,7 +65,7 @@ std::string_view Selector::add_keys(std::string_view rule) {
   } else if (*same != added) {
     *same = pattern;
   }
-  if (std::ranges::count(keys_, std::string_view{"~*"}) > 0) keys_.assign(1, "~*");
+  if (std::ranges::contains(keys_, std::string_view{"~*"})) keys_.assign(1, "~*");
   return {};
 }
 
@@ -77,7 +75,7 @@ std::string_view Selector::add_channels(std::string_view rule) {
     return "Adding a pattern after the * pattern (or the 'allchannels' flag) is not valid and does "
            "not have any effect. Try 'resetchannels' to start with an empty list of channels";
   }
-  if (std::ranges::count(channels_, rule) == 0) channels_.emplace_back(rule);
+  if (!std::ranges::contains(channels_, rule)) channels_.emplace_back(rule);
   return {};
 }
 
@@ -183,7 +181,7 @@ std::string_view User::change_password(std::string_view rule) {
                ? ""
                : "The password you are trying to remove from the user does not exist";
   }
-  if (std::ranges::count(hashes_, hash) == 0) hashes_.emplace_back(hash);
+  if (!std::ranges::contains(hashes_, hash)) hashes_.emplace_back(hash);
   takes_any_password_ = false;
   return {};
 }

@@ -84,7 +84,7 @@ CommandReply set_user(Call& call, std::string_view name, Words rules) {
 }
 
 CommandReply delete_users(State& state, Words names) {
-  if (std::ranges::count(names, default_user) > 0)
+  if (std::ranges::contains(names, default_user))
     return error("The 'default' user cannot be removed");
   std::size_t deleted = 0;
   for (const std::string_view name : names) {

@@ -69,7 +69,7 @@ TEST(ApplicationCoverageTest, RunsOfRandomApplicationsAreBehavioursOfTheModel) {
   std::set<std::string> unused = grammar.constructs();
   std::erase_if(unused, [&](const std::string& construct) {
     const std::string rule = construct.substr(0, construct.find(':'));
-    return ('\n' + own_rules).find('\n' + rule + ' ') == std::string::npos;
+    return !('\n' + own_rules).contains('\n' + rule + ' ');
   });
   const fuzz::RandomText applications{"ado"};
   Counts counts;
@@ -116,7 +116,7 @@ TEST(ApplicationCoverageTest, PullsDuringAChangeOfLeaderAreBehavioursOfTheModel)
       EXPECT_TRUE(difference.empty())
           << "seed " << seed << " on " << backend_of(seed) << ": " << difference;
       // Repeated attempts make a search that finds nothing too long.
-      if (source.find(")+;") != std::string::npos) continue;
+      if (source.contains(")+;")) continue;
       Counts ignored;
       std::erase_if(unnoticed, [&](const std::string& omitted) {
         return !compare(model, run, ignored, omitted).empty();

@@ -57,7 +57,7 @@ class ApplicationFollower {
   };
 
   bool is_omitted(const ado::Model::Action& action) const {
-    if (!omitted_.empty() && action.title.find(omitted_) != std::string::npos) return true;
+    if (!omitted_.empty() && action.title.contains(omitted_)) return true;
     return !scope_.deposes && action.title.starts_with("has a deposed");
   }
 

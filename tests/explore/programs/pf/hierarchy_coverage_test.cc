@@ -126,7 +126,7 @@ TEST(HierarchyCoverageTest, AModelThatIgnoresAnAttributeIsNoticed) {
     std::string difference;
     for (std::uint64_t seed = 1; seed <= 200 && difference.empty(); ++seed) {
       const std::string text = pipelines(seed);
-      if (text.find(attribute) == std::string::npos) continue;
+      if (!text.contains(attribute)) continue;
       const Subject modelled{without(text, attribute)};
       ASSERT_EQ(modelled.errors, "");
       difference = compare(modelled, Subject{text}, seed, counts);
@@ -145,7 +145,7 @@ bool all_get(const Subject& subject, const checks::Test& test, std::uint64_t see
   std::set<std::uint32_t> components;
   for (const HierarchyEvent& event : run.events) {
     const checks::Call wanted{event.component, got, {mommie::Value{number}}};
-    if (std::ranges::count(event.calls, wanted) > 0) components.insert(event.component);
+    if (std::ranges::contains(event.calls, wanted)) components.insert(event.component);
   }
   return components.size() == test.components;
 }

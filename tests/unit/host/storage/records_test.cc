@@ -101,8 +101,7 @@ class RecordsTest : public ::testing::Test {
   }
 
   bool is_reported(const FilePath& file) const {
-    return std::ranges::count(records::check_records(directory_), file, &records::Finding::file) >
-           0;
+    return std::ranges::contains(records::check_records(directory_), file, &records::Finding::file);
   }
 
   TemporaryDirectory folder_;
@@ -129,7 +128,7 @@ TEST_F(RecordsTest, TheCheckNamesEachDamagedCopyAndEachMissingFirstCopy) {
       const bool is_missed = fault.is_lost() ? is_first && row.kind == Kind::Cluster
                                              : is_first || row.spare == records::Spare::Always;
       EXPECT_EQ(is_reported(copy),
-                std::ranges::count(fault.hit, copy) > 0 && (!fault.removes || is_missed));
+                std::ranges::contains(fault.hit, copy) && (!fault.removes || is_missed));
     }
   });
 }

@@ -71,7 +71,7 @@ class Checked {
 
 /// A DApp over the cells x and y. Client a calls `p`, and client b calls `q` if there is one.
 std::string dapp(const std::string& members, const std::string& settings = "") {
-  const bool has_b = members.find("proc q(") != std::string::npos;
+  const bool has_b = members.contains("proc q(");
   return "DApp D(x: Cell, y: Cell) {\n" + members + "\n}\nTEST t OF D { a: p(); " +
          (has_b ? "b: q(); " : "") + settings + " }\n";
 }

@@ -65,7 +65,7 @@ CheckTally tally(const CampaignReport& report, const std::string& name) {
 }
 
 ::testing::AssertionResult has_text(const std::string& whole, const std::string& part) {
-  if (whole.find(part) != std::string::npos) return ::testing::AssertionSuccess();
+  if (whole.contains(part)) return ::testing::AssertionSuccess();
   return ::testing::AssertionFailure() << "'" << part << "' is not in '" << whole << "'";
 }
 

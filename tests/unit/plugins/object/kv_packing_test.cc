@@ -243,7 +243,7 @@ Strings random_command(std::string_view pattern, Prng& random) {
   Strings words = split_words(pattern).value();
   for (std::string& word : words) {
     const char symbol = word.back();
-    if (std::string_view{"%#~^"}.find(symbol) != std::string_view::npos) word.pop_back();
+    if (std::string_view{"%#~^"}.contains(symbol)) word.pop_back();
     if (symbol == '%') word += random_element(random);
     if (symbol == '#') word += std::to_string(static_cast<int>(random.below(44)) - 8);
     if (symbol == '~') word += scores[random.below(std::size(scores))];
