@@ -13,12 +13,6 @@
 #define PARLEY_TOOLCHAIN_COMPILER "gcc-" PARLEY_TEXT(__GNUC__)
 #endif
 
-#if defined(_GLIBCXX_ASSERTIONS)
-#define PARLEY_TOOLCHAIN_ASSERTIONS " glibcxx-assertions"
-#else
-#define PARLEY_TOOLCHAIN_ASSERTIONS ""
-#endif
-
 #if defined(_GLIBCXX_DEBUG)
 #define PARLEY_TOOLCHAIN_DEBUG " glibcxx-debug"
 #else
@@ -47,9 +41,9 @@
 #define PARLEY_TOOLCHAIN_NDEBUG ""
 #endif
 
-// The language standard is no such fact, so a plugin in C++20 loads into a program in C++23.
-#define PARLEY_TOOLCHAIN                                                            \
-  PARLEY_TOOLCHAIN_COMPILER                                                         \
-  " cxx11-abi-" PARLEY_TEXT(_GLIBCXX_USE_CXX11_ABI)                                 \
-      PARLEY_TOOLCHAIN_ASSERTIONS PARLEY_TOOLCHAIN_DEBUG PARLEY_TOOLCHAIN_SANITIZER \
-          PARLEY_TOOLCHAIN_NDEBUG
+// The language standard changes no layout, and neither does _GLIBCXX_ASSERTIONS, which libstdc++
+// defines for unoptimized code. A debug build of a plugin in C++20 therefore loads too.
+#define PARLEY_TOOLCHAIN                            \
+  PARLEY_TOOLCHAIN_COMPILER                         \
+  " cxx11-abi-" PARLEY_TEXT(_GLIBCXX_USE_CXX11_ABI) \
+      PARLEY_TOOLCHAIN_DEBUG PARLEY_TOOLCHAIN_SANITIZER PARLEY_TOOLCHAIN_NDEBUG
