@@ -83,7 +83,7 @@ std::optional<DocumentFiles> without_losses(const FollowedFile& file, const Revi
       kept.push_back(record.name);
       const std::string definition = exact_text_of(*table);
       for (const auto& [path, source] : running.sources) {
-        if (definition.contains(std::filesystem::path{path}.filename()) ||
+        if (definition.contains(std::filesystem::path{path}.filename().native()) ||
             !files.sources.contains(path))
           files.sources[path] = source;
       }

@@ -127,7 +127,7 @@ void ClientAccess::log_denial(const Login::Denial& denial, std::string_view user
   constexpr std::size_t user_size_max = 256;
   SessionHost& host = context_.host;
   const ClientInfo client = host.with_socket_info(context_.describe());
-  std::string line = client_lines({client}, context_.facts);
+  std::string line = client_lines(std::vector(1, client), context_.facts);
   line.pop_back();
   host.denials.add({denial.reason, client.queued ? "multi" : "toplevel", denial.object,
                     std::string{user.substr(0, user_size_max)}, std::move(line),

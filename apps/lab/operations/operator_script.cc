@@ -27,7 +27,8 @@ void SimulatedOperator::draw_script() {
   if (prng_.below(3) == 0 && run_.script == nullptr) planned_old_ = all_;
   planned_old_.for_each(
       [&](PrincipalId node) { run_.nodes.machine(node).lacks_history_ids = true; });
-  const InstanceRoute& object = run_.objects().front();
+  const auto objects = run_.objects();
+  const InstanceRoute& object = objects.front();
   const PrincipalSet founders = planned_members_ = object.membership->members;
   std::vector<PrincipalId> spare;
   if (run_.script == nullptr && has_changing_members(run_.tables, object))
@@ -80,8 +81,9 @@ void SimulatedOperator::add_interlude() {
 void SimulatedOperator::add_change(PrincipalId node, bool adds) {
   planned_members_.erase(node);
   if (adds) planned_members_.insert(node);
-  const InstanceRoute& first = run_.objects().front();
-  for (const InstanceRoute& object : run_.objects()) {
+  const auto objects = run_.objects();
+  const InstanceRoute& first = objects.front();
+  for (const InstanceRoute& object : objects) {
     const bool follows =
         object.hosts == first.hosts && object.membership->members == first.membership->members;
     if (!follows || run_.script != nullptr || !has_changing_members(run_.tables, object)) continue;

@@ -238,7 +238,8 @@ void DiskSupervisor::publish(Replica& replica, Duration now) {
   // A host outside the log may not know the current members, but only replicas limit their offers.
   const PrincipalSet replicas =
       follows || is_byzantine ? membership->members | membership->learners : route.hosts;
-  const bool is_mutant = service_.mutation() == ServiceMutation::AnyReplicaVetoes;
+  std::vector<SpareMembers> needs = needs_of_(route.id);
+  if (service_.mutation() == ServiceMutation::AnyReplicaVetoes) needs.assign(1, {replicas});
   replica.gate.update(
       {.now = now,
        .offer = follows && replica.log ? plan_.offer : SpaceOffer{},
@@ -246,7 +247,7 @@ void DiskSupervisor::publish(Replica& replica, Duration now) {
        .replicas = replicas,
        .may_lie = is_byzantine,
        .writers = std::min(route.hosts.size() * replicas_.size(), concurrent_writers_max),
-       .needs = is_mutant ? std::vector{SpareMembers{replicas}} : needs_of_(route.id)});
+       .needs = std::move(needs)});
   replica.supervisor.exchange_reports();
 }
 
