@@ -5,7 +5,7 @@
 # therefore differ within such a unit.
 # -DCMAKE_UNITY_BUILD=OFF compiles every file alone, as compile_commands.json then says to editors.
 #
-# The unity files are written here, because those of CMake 3.25 hold absolute paths, which make
+# The unity files are written here, because those of CMake hold absolute paths, which make
 # ccache miss in every other clone.
 if(PROJECT_IS_TOP_LEVEL)
   set(CMAKE_UNITY_BUILD ON CACHE BOOL "Compile the files of a folder together")

@@ -20,7 +20,7 @@ using Sources = std::vector<Source>;
 constexpr const char* promises_page = "docs/guarantees.md";
 constexpr const char* evidence_page = "tests/README.md";
 
-const std::vector<std::string>& lines_of(const Sources& sources, const std::string& path) {
+const std::vector<std::string>& lines_of(const Sources& sources, std::string_view path) {
   return std::ranges::find(sources, path, &Source::path)->lines;
 }
 
