@@ -5,18 +5,14 @@
 #
 # Packs apps/parley/editor with its client library as BUILD_DIRECTORY/parley.vsix. It installs the
 # npm packages that it needs in the build directory, and needs no compiled program.
+# `./dev package editor` provides Node.js, and runs it.
 set -euo pipefail
 
-readonly packager=@vscode/vsce@3.9.2
+readonly packager=@vscode/vsce@4.1.1
 source_dir=$(realpath "$(dirname "${BASH_SOURCE[0]}")/../..")
 build=$(realpath -m "${1:?expected a build directory}")
 tools=$build/node_extension
 stage=$build/extension
-
-if ! command -v npm >/dev/null || (($(node -p 'parseInt(process.versions.node)') < 20)); then
-  echo "build_extension.sh: needs npm, and Node.js 20 or later" >&2
-  exit 69
-fi
 
 # The packager's install scripts only fetch tools for signing and publishing.
 install=(npm install --no-audit --no-fund --no-package-lock --ignore-scripts --loglevel=error)

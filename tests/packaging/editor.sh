@@ -21,6 +21,7 @@ export HOME=${work:?}
 unset "${!XDG_@}"
 export EXTENSIONS_GALLERY={} # It must not look for updates of the extension.
 # The code-server of conda-forge needs the Node.js that is installed beside it.
+node=$(command -v node)
 PATH=$(dirname "$(command -v code-server)"):$PATH
 PARLEY_CHROMIUM=$(command -v chromium)
 export PARLEY_CHROMIUM PARLEY_BUILD=$build
@@ -28,4 +29,4 @@ export PARLEY_CHROMIUM PARLEY_BUILD=$build
 step "the package installs" \
   code-server --extensions-dir "$HOME/extensions" --install-extension "$build/parley.vsix"
 step "the extension starts the language server, and shows its errors" \
-  node --test-reporter=spec "${source_dir:?}/tests/packaging/editor_test.cjs"
+  "$node" --test-reporter=spec "${source_dir:?}/tests/packaging/editor_test.cjs"

@@ -51,7 +51,6 @@ evidence_of() {
     redis-tools) echo command redis-cli ;;
     iproute2) echo command ip ;;
     nftables) echo command nft ;;
-    nodejs) echo command node ;;
     postgresql) echo command pg_config ;;
     etcd-client) echo command etcdctl ;;
     coq) echo command coqc ;;
@@ -274,15 +273,17 @@ ensure_patroni() {
   ensure_service patroni
 }
 
-# ensure_node_packages FOLDER PACKAGE@VERSION...: installs them under build/FOLDER.
+# ensure_node_packages FOLDER PACKAGE@VERSION...: installs these versions under build/FOLDER.
 ensure_node_packages() {
-  local folder=build/$1 package missing=()
+  local folder=build/$1 package installed missing=()
   shift
+  ensure_node
   for package in "$@"; do
-    [[ -d $folder/node_modules/${package%@*} ]] || missing+=("$package")
+    installed=$(node -p 'require(process.argv[1]).version' \
+      "./$folder/node_modules/${package%@*}/package.json" 2>/dev/null) || true
+    [[ $installed == "${package##*@}" ]] || missing+=("$package")
   done
   ((${#missing[@]} > 0)) || return 0
-  if ! command -v npm >/dev/null; then ensure_packages nodejs npm; fi
   say "installing ${missing[*]} in $folder"
   mkdir -p "$folder"
   npm install --no-audit --no-fund --loglevel=error --omit=peer --prefix "$folder" "$@"

@@ -7,7 +7,6 @@
 readonly package_tests=(debian source chart image editor)
 readonly kubernetes_tools=build/kubernetes_tools
 readonly editor_tools=build/editor_tools
-readonly extension_node=build/extension_node
 
 # Debian has neither Helm nor the Kubernetes API server. Without micromamba, the tests use the
 # programs on the PATH, and skip what they cannot find.
@@ -18,16 +17,10 @@ ensure_kubernetes_tools() {
     kubernetes-helm kubernetes-server kubernetes-client etcd docker-compose
 }
 
-# The packager needs Node.js 20. Debian 12 has an older one, which micromamba can replace.
 package_extension() {
-  command -v npm >/dev/null || ensure_packages nodejs npm
-  if (($(node -p 'parseInt(process.versions.node)') < 20)) && [[ ! -x $extension_node/bin/node ]] &&
-    command -v micromamba >/dev/null; then
-    say "installing Node.js in $extension_node"
-    micromamba create -y -q -p "$PWD/$extension_node" -c conda-forge 'nodejs>=20'
-  fi
+  ensure_node
   say "packaging the editor extension"
-  PATH=$PWD/$extension_node/bin:$PATH configs/packaging/build_extension.sh build
+  configs/packaging/build_extension.sh build
 }
 
 # Debian has no Visual Studio Code. Without micromamba, the test uses code-server from the PATH.

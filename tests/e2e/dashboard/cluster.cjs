@@ -135,4 +135,5 @@ class Cluster {
   }
 }
 
-module.exports = { Cluster, freePorts };
+exports.Cluster = Cluster;
+exports.freePorts = freePorts;

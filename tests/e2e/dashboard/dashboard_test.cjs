@@ -37,9 +37,8 @@ async function leaderOn(page) {
  * @param {Page} page @param {string} verdict @param {string} cause @param {RegExp} step
  */
 async function diagnoses(page, verdict, cause, step) {
-  const literal = cause.replaceAll('.', '\\.');
   await shows(page, '#health .banner',
-    new RegExp(`^${verdict}(?!.*Cause.*Cause).*Cause${literal}`));
+    new RegExp(`^${verdict}(?!.*Cause.*Cause).*Cause${RegExp.escape(cause)}`));
   assert.match(await page.locator('#health dd').nth(1).innerText(), step);
 }
 

@@ -61,6 +61,28 @@ with_locked_apt() {
   refuses 'update ended' setup "$offers" RESULT=100
 }
 
+# package_editor VERSION: runs `./dev package editor` on a system with that version of Node.js.
+package_editor() { env -i "PATH=$work/node/bin" "VERSION=$1" node/dev package editor; }
+
+node_versions() {
+  local name
+  mkdir -p node/{bin,tests,configs/packaging}
+  cp "$source_dir/dev" node
+  cp -r "$source_dir/tests/scripts" node/tests
+  for name in bash dirname readlink cp mkdir; do ln -s "$(type -P "$name")" node/bin; done
+  fake node/configs/packaging/build_extension.sh 'echo "packed with $(node --version)"'
+  refuses 'needs Node.js 26 or later with npm, and found none' package_editor ''
+  fake node/bin/npm true
+  fake node/bin/node 'echo "$VERSION"'
+  refuses 'and found v20.1.0' package_editor v20.1.0
+  fake node/from_conda 'echo v26.1.0'
+  fake node/bin/micromamba 'mkdir -p "$5/bin" && cp from_conda "$5/bin/node"'
+  prints 'packed with v28.1.0' package_editor v28.1.0
+  prints 'packed with v26.1.0' package_editor v20.1.0
+  rm node/bin/micromamba
+  prints 'packed with v26.1.0' package_editor v20.1.0
+}
+
 ci_stages() {
   local failing stages=('lint --changed' prove 'sanitize '{'--build-only ',}address setup
     test{,' -L ci'})
@@ -101,5 +123,6 @@ commits() {
 step "without apt, setup lists what is missing" without_apt
 step "with apt, setup installs what the system offers" with_apt
 step "setup waits for the locks of apt, and reports any other failure" with_locked_apt
+step "an old Node.js is replaced from conda-forge, or refused" node_versions
 step "CI runs every stage once, and fails if any stage fails" ci_stages
 step "a clone and an archive know their commit, and a copy does not claim one" commits
