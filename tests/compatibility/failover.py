@@ -21,10 +21,11 @@ from partitions import PartitionableParley
 from servers import Parley, Servers, running, wait_until
 
 LIBRARIES = Path(__file__).resolve().parent / "libraries"
-NODE_FOLDERS = ["node_redis_6", "node_clients"]
+NODE_FOLDERS = ["node_clients", "node_previous_clients"]
+# In Cluster mode, node-redis 5 never looks for another node after it has lost a connection.
 CLIENTS = [
     f"{library}-{mode}"
-    for library in ("redis-py", "ioredis", "node-redis")
+    for library in ("redis-py", "ioredis", "ioredis-5", "node-redis")
     for mode in ("sentinel", "cluster")
 ] + ["node-redis-5-sentinel"]
 # `./dev redis failover` installs these. Debian has no Jedis, so it must be in CLASSPATH.
@@ -51,7 +52,7 @@ class Client:
         self.journal = servers.folder / f"{name}.out"
         self.errors = servers.folder / f"{name}.err"
         environment = dict(os.environ)
-        if name.startswith("node-redis-5"):
+        if name.startswith(("ioredis-5", "node-redis-5")):
             environment["NODE_PATH"] = environment["NODE_PATH"].split(":")[-1]
         if name.startswith("valkey-glide"):
             environment["NODE_PATH"] += f":{build.resolve()}/node_glide/node_modules"

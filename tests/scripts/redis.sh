@@ -5,14 +5,16 @@
 
 # Debian's Python packages are installed for this interpreter, which need not be first in PATH.
 readonly python=/usr/bin/python3
-readonly node_applications=(ioredis@5.9.3 bullmq@6.9.0 redlock@4.2.0 rate-limiter-flexible@11.7.1)
+readonly node_clients=(redis@6.4.0 ioredis@6.2.0 bullmq@6.9.14 redlock@4.2.0
+  rate-limiter-flexible@11.10.0)
+# Applications still use the previous major versions, which speak RESP2 and fail over differently.
+readonly node_previous_clients=(redis@5.12.5 ioredis@5.11.1)
 
 # The libraries that the test suite runs.
 ensure_test_applications() {
   ensure_packages python3 python3-redis python3-celery python3-pymemcache
-  ensure_node_packages node_clients "${node_applications[@]}"
-  # In Cluster mode, node-redis 5 never looks for another node after it has lost a connection.
-  ensure_node_packages node_redis_6 redis@6.4.0
+  ensure_node_packages node_clients "${node_clients[@]}"
+  ensure_node_packages node_previous_clients "${node_previous_clients[@]}"
 }
 
 # bee-queue needs an earlier node-redis than the other tests.
@@ -50,7 +52,7 @@ ensure_debian_source() {
 ensure_failover_clients() {
   local root=$PWD/build/go_clients
   ensure_test_applications
-  ensure_node_packages node_glide @valkey/valkey-glide@2.5.3
+  ensure_node_packages node_glide @valkey/valkey-glide@2.6.2
   ensure_packages php-cli php-redis golang-github-cespare-xxhash-dev
   if [[ ! -d $root/toolchain ]] && command -v micromamba >/dev/null; then
     micromamba create -y -q -p "$root/toolchain" -c conda-forge go-nocgo

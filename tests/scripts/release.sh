@@ -110,7 +110,12 @@ run_script_of_0_4_0() {
     hierarchy) arguments=("$PWD/build" 8) ;;
     notifications) arguments=(--build "$PWD/build") ;;
     follows) arguments=(--build "$PWD/build" --seeds 8) ;;
-    failover) arguments=(--build "$PWD/build" --faults kill) ;;
+    failover)
+      # The script takes node-redis 5 from the last folder.
+      local -x NODE_PATH=$PWD/build/node_clients/node_modules
+      NODE_PATH+=:$PWD/build/node_previous_clients/node_modules
+      arguments=(--build "$PWD/build" --faults kill)
+      ;;
     applications) arguments=(--build "$PWD/build" --jobs 600 redis-py bullmq) ;;
     backends) arguments=(--build "$PWD/build" --cluster simulated --jobs 1) ;;
     *) fail "release-job: release 0.4.0 ran no script '$1'" ;;

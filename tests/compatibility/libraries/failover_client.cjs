@@ -29,12 +29,12 @@ async function connect() {
       addresses: nodes, requestTimeout: 7 * timeoutMs, periodicChecks: { duration_in_sec: 1 },
     });
   }
-  if (name === 'ioredis-sentinel') {
+  if (name.startsWith('ioredis') && name.endsWith('-sentinel')) {
     return new Redis({
       name: 'kv', sentinels: nodes, failoverDetector: true, sentinelCommandTimeout: timeoutMs,
     }).on('error', report);
   }
-  if (name === 'ioredis-cluster') {
+  if (name.startsWith('ioredis')) {
     return new Cluster(nodes, { slotsRefreshInterval: timeoutMs }).on('error', report);
   }
   if (name.endsWith('-sentinel')) {

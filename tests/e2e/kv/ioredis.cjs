@@ -6,8 +6,8 @@ const { Redis } = require('ioredis');
 
 async function main() {
   const [first, second] = process.argv.slice(2);
-  const one = new Redis(Number(first), '127.0.0.1');
-  const two = new Redis(Number(second), '127.0.0.1');
+  const one = new Redis(Number(first), '127.0.0.1', { protocol: 2 });
+  const two = new Redis(Number(second), '127.0.0.1', { protocol: 3 });
   assert.equal(await one.set('greeting', 'hello'), 'OK');
   assert.equal(await two.get('greeting'), 'hello');
   const pipeline = one.pipeline();

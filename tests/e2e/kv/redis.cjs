@@ -6,7 +6,7 @@ const { createClient } = require('redis');
 
 async function main() {
   const [first, second] = process.argv.slice(2);
-  const one = createClient({ url: `redis://127.0.0.1:${first}` });
+  const one = createClient({ url: `redis://127.0.0.1:${first}`, RESP: 2 });
   const two = createClient({ url: `redis://127.0.0.1:${second}`, RESP: 3 });
   await one.connect();
   await two.connect();

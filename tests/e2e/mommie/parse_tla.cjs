@@ -2,8 +2,8 @@
 //
 // Parses the modules named as arguments with the grammar of TLA+ from npm; prints where one has
 // no tree.
-const fs = require('fs');
-const Parser = require('web-tree-sitter');
+const fs = require('node:fs');
+const { Language, Parser } = require('web-tree-sitter');
 
 function faults(node) {
   if (node.isError || node.isMissing) return [node];
@@ -14,7 +14,7 @@ async function main(files) {
   await Parser.init();
   const grammar = require.resolve('@tlaplus/tree-sitter-tlaplus/tree-sitter-tlaplus.wasm');
   const parser = new Parser();
-  parser.setLanguage(await Parser.Language.load(grammar));
+  parser.setLanguage(await Language.load(grammar));
   for (const file of files) {
     const tree = parser.parse(fs.readFileSync(file, 'utf8'));
     for (const { startPosition: at, text } of faults(tree.rootNode)) {
