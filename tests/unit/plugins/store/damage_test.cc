@@ -419,7 +419,7 @@ TYPED_TEST(DamageTest, AnOpenStoreFindsDamageToEachOfItsFiles) {
   this->fill(20, 5'000);
   const auto store = this->reopen();
   for (const fs::path& file : this->files()) {
-    const auto is_named = [&] { return this->find_damage(*store).contains(file); };
+    const auto is_named = [&] { return this->find_damage(*store).contains(file.native()); };
     ASSERT_EQ(this->find_damage(*store), "");
     const std::size_t used = this->used_size(file);
     for (const std::size_t at : {std::size_t{0}, used / 2, used * 9 / 10}) {
