@@ -46,7 +46,8 @@ set(CMAKE_LIBRARY_OUTPUT_DIRECTORY "")
 
 find_program(MOLD_PROGRAM mold)
 if(MOLD_PROGRAM)
-  add_link_options(-fuse-ld=mold)
+  # Debian 13's mold cannot read the script by which GCC adds libatomic, which Parley does not need.
+  add_link_options(-fuse-ld=mold $<$<CXX_COMPILER_ID:GNU>:-fno-link-libatomic>)
 endif()
 
 include(core/cmake/parley_flags.cmake)

@@ -8,9 +8,10 @@
 
 any_of() { (IFS='|' && echo "$*"); }
 
+# The system's own g++ brings the C library's headers and the C compiler; see also toolchain.sh.
 # Versions of Boost conflict with each other. The oldest is usually the system's default.
 readonly build_packages=(
-  g++ cmake ninja-build 'pkgconf|pkg-config' ccache mold git curl
+  g++ ninja-build 'pkgconf|pkg-config' ccache mold git curl
   "$(any_of libboost1.{81..99}-dev)" 'libbotan-3-dev|libbotan-2-dev'
   libtomlplusplus-dev prometheus-cpp-dev librocksdb-dev
   libjemalloc-dev libssl-dev libxxhash-dev libzstd-dev libmd4c-dev libmd4c-html0-dev
@@ -303,8 +304,11 @@ build_package_versions() {
   local packages
   mapfile -t packages < <(installed_packages "${build_packages[@]}")
   dpkg-query -W libc6 libstdc++6 "${packages[@]}"
+  ${CXX:-c++} --version
+  cmake --version
 }
 
 verb_setup() {
+  ensure_toolchain
   ensure_packages "${build_packages[@]}"
 }

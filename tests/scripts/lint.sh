@@ -5,14 +5,13 @@
 # lint_exempt.txt. Sourced by `dev`. It needs no Git, so it also works in a source archive.
 
 readonly lint_exempt=tests/scripts/lint_exempt.txt
-# Versions before 21 also run every check on the system headers, which takes several times as long.
-readonly clang_tidy_versions=(22 21 20 19 18)
 
 # The latest release, in which every unit has passed.
 readonly linted_release=36a48179
 
-ensure_clang_tidy() { ensure_packages "$(any_of "${clang_tidy_versions[@]/#/clang-tidy-}")"; }
-clang_tidy() { versioned_command clang-tidy "${clang_tidy_versions[@]}"; }
+# shellcheck disable=SC2154 # dependencies.sh sets the versions.
+ensure_clang_tidy() { ensure_packages "$(any_of "${clang_versions[@]/#/clang-tidy-}")"; }
+clang_tidy() { versioned_command clang-tidy "${clang_versions[@]}"; }
 
 # Prints the files under the repository's root that match the given find(1) expression.
 find_sources() {
@@ -124,7 +123,7 @@ run_clang_tidy() {
   compiler=$(dirname "$(readlink -f "$(command -v "$(clang_tidy)")")")/clang++
   # When the compiler of a folder changes, CMake forgets the other options.
   grep -q -s -F "=$compiler" build-lint/CMakeCache.txt || rm -rf build-lint
-  configure build-lint -DCMAKE_CXX_COMPILER="$compiler" -DCMAKE_UNITY_BUILD=OFF \
+  configure_with_clang build-lint "$compiler" -DCMAKE_UNITY_BUILD=OFF \
     -DCMAKE_BUILD_TYPE=Debug -DPARLEY_WERROR=OFF
   mapfile -t precompiled < <(ninja -C build-lint -t targets all | sed -n 's/\.pch: .*/.pch/p')
   compile build-lint generated_headers "${precompiled[@]}" || return

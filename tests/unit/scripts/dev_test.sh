@@ -3,8 +3,8 @@
 #
 # Usage: dev_test.sh SOURCE_DIRECTORY
 #
-# Tests how `./dev setup` chooses packages, how .ci/run treats a failed stage, and which commit a
-# build reports. The package tools and the stages are fakes, so nothing is installed or built.
+# Tests how `./dev setup` chooses tools and packages, how .ci/run treats a failed stage, and which
+# commit a build reports. The installers and the stages are fakes, so nothing is installed or built.
 # shellcheck source=/dev/null disable=SC2016 # The fake programs expand their own variables.
 source "$1/tests/packaging/steps.sh"
 make_work
@@ -16,19 +16,53 @@ fake() {
   chmod +x "$1"
 }
 
-# setup [NAME=VALUE...]: runs `./dev setup` with only the programs in bin.
-setup() { env -i "PATH=$work/bin" "$@" "${source_dir:?}/dev" setup; }
+# setup [NAME=VALUE...]: runs a copy of `./dev setup` with only the programs in bin.
+setup() { env -i "PATH=$work/bin" "$@" project/dev setup; }
+
+old_toolchain() {
+  local name
+  mkdir bin project
+  (cd "${source_dir:?}" && cp -r --parents dev tests/scripts "$work/project")
+  for name in bash dirname readlink sed awk env; do ln -s "$(type -P "$name")" bin; done
+  fake bin/cmake 'echo "cmake version ${CMAKE:-4.4.0}"'
+  # The real preprocessor, with a header that names another release of libstdc++.
+  echo '#define _GLIBCXX_RELEASE RELEASE' >version
+  fake bin/c++ "PATH='$PATH' c++ -I '$work' -DRELEASE=\${GCC:-16} \"\$@\""
+  refuses $'conda-forge:\n  GCC 16 or later, as c++ or in CXX\n  CMake 4.4' \
+    setup GCC=15 CMAKE=3.31.6
+  refuses $'conda-forge:\n  CMake 4.4' setup GCC=17 CMAKE=4.3.9
+  refuses $'conda-forge:\n  GCC 16' setup CMAKE=4.10.0 'CXX=c++ -D__clang__ -D__clang_major__=21'
+  refuses 'this system has no apt' setup CMAKE=5.0.0
+}
 
 without_apt() {
   local name
-  mkdir bin
-  for name in bash dirname readlink sed awk env; do ln -s "$(type -P "$name")" bin; done
+  fake bin/c++ '[[ $(</dev/stdin) != *__has_include* ]]'
   refuses 'libboost1.81-dev or later (header boost/url.hpp)' setup
   refuses 'ninja-build (command ninja)' setup
-  for name in c++ cmake ninja git curl redis-cli jq parallel; do fake "bin/$name" true; done
+  for name in c++ ninja git curl redis-cli jq parallel; do fake "bin/$name" true; done
   fake bin/pkg-config '[[ $2 != $ABSENT ]]'
   refuses $'packages:\n  libbotan-3-dev or libbotan-2-dev (module botan-3)' setup 'ABSENT=botan-*'
   setup ABSENT=botan-3
+}
+
+with_micromamba() {
+  local name folder=$work/project/build/toolchain
+  for name in chmod ln mkdir rm; do ln -s "$(type -P "$name")" bin; done
+  fake driver 'echo "$*"'
+  fake cmake 'echo "cmake version 4.4.4"'
+  fake bin/micromamba 'echo "${*: -1}" >>"$WORK/installed"
+    mkdir -p "$5"/{bin,lib/gcc/machine/16}
+    echo "%{!static:-rpath $5/lib}" >"$5/lib/gcc/machine/16/specs"
+    ln -s "$WORK/driver" "$5/bin/$HOSTTYPE-conda-linux-gnu-c++"
+    ln -s "$WORK/cmake" "$5/bin"'
+  setup
+  [[ ! -e project/build ]] || fail "setup installed a tool that the system has"
+  setup "WORK=$work" CXX=absent CMAKE=3.25.1
+  setup "WORK=$work" CXX=absent CMAKE=3.25.1
+  [[ $(<installed) =~ ^gxx_impl_linux-[a-z0-9]+=16.cmake\>=4.4$ ]] || fail "found $(<installed)"
+  prints '--sysroot=/ a.cc' "$folder/gcc/bin/c++" a.cc
+  grep -F '!shared:-rpath' "$folder"/gcc/conda-forge/lib/gcc/*/*/specs
 }
 
 # The fake system has all packages but Boost and Botan, of which the variables list the versions.
@@ -120,7 +154,9 @@ commits() {
   prints "\"$commit-dirty\"" commit_of clone
 }
 
+step "without micromamba, setup names the tools that are too old" old_toolchain
 step "without apt, setup lists what is missing" without_apt
+step "with micromamba, setup installs those tools once" with_micromamba
 step "with apt, setup installs what the system offers" with_apt
 step "setup waits for the locks of apt, and reports any other failure" with_locked_apt
 step "an old Node.js is replaced from conda-forge, or refused" node_versions
