@@ -16,7 +16,8 @@ declare -rA current_libraries=(
   ['zstd>=1.5.7']=zstd.h)
 
 ensure_current_libraries() {
-  local package others=() spdlog
+  # The programs run with the libstdc++ of this folder, so it must not be older than the compiler.
+  local package others=("libstdcxx>=${gcc_version_min:?}") spdlog
   local options=(-y -q -p "$PWD/$current_prefix" --override-channels -c conda-forge)
   if [[ -d $current_prefix/include/spdlog ]]; then return; fi
   command -v micromamba >/dev/null ||
@@ -32,7 +33,7 @@ ensure_current_libraries() {
 
 configure_current_libraries() {
   local prefix=$PWD/$current_prefix
-  local link="-L$prefix/lib -Wl,-rpath,$prefix/lib" # The libraries need its newer libstdc++.
+  local link="-L$prefix/lib -Wl,-rpath,$prefix/lib"
   configure "$current_build" -DPARLEY_BENCH=OFF -DCMAKE_PREFIX_PATH="$prefix" \
     -DCMAKE_BUILD_TYPE=Debug -DCMAKE_CXX_FLAGS_DEBUG=-O0 \
     -DCMAKE_CXX_FLAGS="-isystem $prefix/include" \

@@ -20,12 +20,13 @@ release_build() {
   echo "${!variable:-${2:-build/releases/$1/build}}"
 }
 
+# These releases were written for Debian's own GCC and CMake, which their `dev` installs.
 build_release() {
   local folder=build/releases/$1
   mkdir -p "$folder"
   git archive "${release_commits[$1]}" | tar -x -C "$folder"
   if [[ $(release_build "$1") == "$folder/build" ]]; then
-    "$folder/dev" build parley every_plugin
+    PATH=/usr/bin:$PATH CC=/usr/bin/cc CXX=/usr/bin/c++ "$folder/dev" build parley every_plugin
   fi
 }
 
@@ -219,8 +220,8 @@ distribution_job() {
   require_namespaces
   ensure_packages debootstrap debian-archive-keyring iproute2 git curl jq
   ensure_s3_server
-  [[ -x build/current_servers/minio/bin/minio ]] ||
-    fail "the stage distribution needs micromamba, to install MinIO"
+  command -v micromamba >/dev/null ||
+    fail "the stage distribution needs micromamba, to install GCC, CMake and MinIO"
   tests/packaging/distribution.sh build
 }
 
@@ -229,6 +230,7 @@ verb_release_job() {
   local parts
   [[ $# == 1 && $1 == ?*/?* ]] || fail "release-job takes the name of one job; found '$*'"
   IFS=/ read -r -a parts <<<"$1"
+  ensure_toolchain
   case $1 in
     prepare/*) prepare_jobs "${parts[@]:1}" ;;
     tests/*) PARLEY_ALL_SEEDS=1 run_one_test build "${parts[1]}" ;;
