@@ -48,6 +48,8 @@ Result<Recipe> read_recipe() {
   }
   if (const char* chosen = std::getenv("CXX"); chosen != nullptr && *chosen != '\0') {
     recipe.compiler = words_of(chosen);
+  } else if (recipe.compiler.empty() || !fs::exists(recipe.compiler.front(), ignored)) {
+    recipe.compiler = {"c++"};  // Parley was built on another machine, or its compiler has moved.
   }
   return recipe;
 }
