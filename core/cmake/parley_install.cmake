@@ -36,6 +36,7 @@ install(TARGETS parley_base ARCHIVE DESTINATION lib COMPONENT development)
 install(TARGETS parley_client_library parley_node_library
         LIBRARY DESTINATION lib COMPONENT runtime NAMELINK_COMPONENT development)
 install(DIRECTORY apps/libraries/parley DESTINATION include COMPONENT development)
+include(core/cmake/parley_install_libstdcxx.cmake)
 
 string(REGEX MATCH "^[0-9]+" PARLEY_COMPILER_MAJOR ${CMAKE_CXX_COMPILER_VERSION})
 

@@ -53,25 +53,62 @@ check_examples() {
     test -s monitoring/rules/node.yml; test -s docs/operating/install.md'
 }
 
-develop() {
+# A run path to a folder of the machine that built the packages would be searched on every host.
+check_run_paths() {
+  local paths
+  paths=$(find "$root"/usr/{bin/parley*,lib/libparley*,lib/parley} -type f ! -name '*.txt' \
+    -exec readelf --dynamic {} + | sed -n -E 's/.*\((RUN|R)PATH\).*\[(.*)\]/\2/p' | sort -u)
+  [[ -z $paths || $paths == "\$ORIGIN/../lib/parley" ]] || fail "found the run paths $paths"
+  [[ ! -e $root/usr/lib/parley/libstdc++.so.6 ]] ||
+    grep 'GCC RUNTIME LIBRARY EXCEPTION' "$root/usr/share/parley/licenses/libstdc++.txt"
+}
+
+develop_in_c() {
   in_root "$root" sh -e -c 'cd /tmp; apt-get install -y --no-install-recommends ./parley-dev_*.deb
-    parley plugins new --kind disseminator in_cpp
-    cmake -S in_cpp -B in_cpp/build; cmake --build in_cpp/build -j 2
-    parley plugins validate in_cpp/build/in_cpp.so
     parley plugins new --kind authenticator --language c in_c
     cc -O2 -shared -fPIC -o in_c.so in_c/in_c.c
     parley plugins validate in_c.so'
 }
 
+# lend_compiler DRIVER: makes the compiler of the build the root's default, in another folder than
+# it has on this machine.
+lend_compiler() {
+  mkdir "$root/opt/compiler"
+  mount --bind -o ro "${1%/bin/*}" "$root/opt/compiler"
+  printf '#!/bin/sh\nexec /opt/compiler/bin/%s --sysroot=/ "$@"\n' "${1##*/}" >"$root/usr/sbin/c++"
+  chmod +x "$root/usr/sbin/c++"
+}
+
+develop_in_cpp() {
+  local compiler version driver
+  local compile=(parley compile /usr/share/parley/apps/examples/kvlock/kvlock.ado --ado KV
+    --name own_kv -o /tmp/own_kv.so)
+  compiler=$(sed -n 's/^compiler //p' "$build/lib/parley/plugin_build.txt")
+  version=$("$compiler" -dumpversion | cut -d . -f 1)
+  in_root "$root" env -C /tmp parley plugins new --kind disseminator in_cpp
+  if [[ $(in_root "$root" c++ -dumpversion) != "$version" ]]; then
+    refuses "C++ plugins of GNU $version only" in_root "$root" cmake -S /tmp/in_cpp -B /tmp/refused
+    refuses "gcc-$version, which built this parley" in_root "$root" "${compile[@]}"
+    driver=$("$compiler" -v 2>&1 | sed -n 's/^COLLECT_GCC=//p')
+    lend_compiler "$(realpath "$(type -P "$driver")")"
+  fi
+  in_root "$root" sh -e -c 'cd /tmp/in_cpp; cmake -S . -B build; cmake --build build -j 2
+    parley plugins validate build/in_cpp.so'
+  in_root "$root" "${compile[@]}"
+  in_root "$root" parley plugins inspect /tmp/own_kv.so
+}
+
 # The tutorial's programs need no development package but parley-dev, and they run on a host that
-# has only the package parley.
+# has only the package parley. Like those that were built for earlier releases, they come from
+# Debian's compiler and load Debian's libstdc++.
 embed_node() {
   local host=$work/c/root
   mkdir "$root/tmp/embedded"
   awk -v folder="$root/tmp/" '/^This is `embedded/ { split($0, part, "`"); file = folder part[2] }
     /^```/ { if (inside) file = ""; inside = file != ""; next }
     inside { print > file }' "${source_dir:?}/docs/tutorials/embedding.md"
-  in_root "$root" sh -e -c 'cd /tmp/embedded; cmake -S . -B build; cmake --build build'
+  in_root "$root" sh -e -c 'cd /tmp/embedded; cmake -S . -B build; cmake --build build
+    sed -i "s/ COMPONENTS client node//" CMakeLists.txt; cmake -S . -B build'
   cp "$root"/tmp/embedded/{counter.toml,build/counter,build/add} "$host"
   # An empty name runs all three nodes.
   # shellcheck disable=SC2016 # The inner shell expands them.
@@ -105,13 +142,15 @@ step "lintian has no error or warning" \
   lintian --allow-root --fail-on error,warning "$build"/packages/*.deb
 step "a fresh root" new_root "$root"
 step "the package parley installs with its dependencies" install_runtime "$build/packages"
+step "no file refers to a library folder of this machine" check_run_paths
 step "the unit is valid and hardened" check_unit
 step "the manual covers every subcommand and option" check_manual
 step "bash, fish and zsh complete a subcommand" check_completion
 step "the installed examples work" check_examples
 step "three hosts serve the store over TLS, as the service user" start_cluster
 bucket_step
-step "plugins in C++ and C build with the package parley-dev" develop
+step "a plugin in C builds with the package parley-dev" develop_in_c
 step "an application embeds a node with the package parley-dev" embed_node
+step "plugins in C++ build with Parley's compiler, and another is refused" develop_in_cpp
 step "the unit's reload command fails for a missing plugin, and loads a new one" drop_in_plugin
 step "the data survives a purge" purge_and_reinstall

@@ -44,7 +44,7 @@ compare_with_packages() {
 write_consumer() {
   "$parley" plugins new --kind disseminator mine --directory consumer
   cat >consumer/CMakeLists.txt <<CMAKE
-cmake_minimum_required(VERSION 3.25)
+cmake_minimum_required(VERSION 4.4)
 project(consumer LANGUAGES CXX)
 enable_testing()
 include(FetchContent)
@@ -52,6 +52,7 @@ FetchContent_Declare(parley GIT_REPOSITORY "$url" GIT_TAG main)
 FetchContent_MakeAvailable(parley)
 add_executable(application main.cc)
 target_link_libraries(application PRIVATE parley::api)
+set_property(TARGET application PROPERTY CXX_SCAN_FOR_MODULES OFF)
 parley_add_plugin(disseminator mine plugin.cc mine.cc)
 CMAKE
   printf '#include "core/api/object.h"\nint main() { int unused; }\n' >consumer/main.cc
@@ -84,6 +85,7 @@ step "a repository" make_repository
 step "a clone builds and installs" install_clone
 step "it installs the same files as the packages" compare_with_packages
 step "a project with FetchContent" write_consumer
-step "it keeps its empty build type and gains only C++20" configure_consumer '' '-std=gnu++20'
-step "it keeps its Release flags" configure_consumer Release '-O3 -DNDEBUG -std=gnu++20'
+# The headers need C++20, which is the default of GCC 16.
+step "it keeps its empty build type and gains no flag" configure_consumer '' ''
+step "it keeps its Release flags" configure_consumer Release '-O3 -DNDEBUG'
 step "it builds a plugin that the installed command accepts" build_consumer
