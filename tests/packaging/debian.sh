@@ -79,12 +79,22 @@ lend_compiler() {
   chmod +x "$root/usr/sbin/c++"
 }
 
+# The templates need a later CMake than Debian's.
+lend_cmake() {
+  local command
+  command=$(sed -n 's/^CMAKE_COMMAND:INTERNAL=//p' "$build/CMakeCache.txt" | xargs -d '\n' realpath)
+  mkdir "$root/opt/cmake"
+  mount --bind -o ro "${command%/bin/*}" "$root/opt/cmake"
+  ln -s /opt/cmake/bin/cmake "$root/usr/sbin"
+}
+
 develop_in_cpp() {
   local compiler version driver
   local compile=(parley compile /usr/share/parley/apps/examples/kvlock/kvlock.ado --ado KV
     --name own_kv -o /tmp/own_kv.so)
   compiler=$(sed -n 's/^compiler //p' "$build/lib/parley/plugin_build.txt")
   version=$("$compiler" -dumpversion | cut -d . -f 1)
+  lend_cmake
   in_root "$root" env -C /tmp parley plugins new --kind disseminator in_cpp
   if [[ $(in_root "$root" c++ -dumpversion) != "$version" ]]; then
     refuses "C++ plugins of GNU $version only" in_root "$root" cmake -S /tmp/in_cpp -B /tmp/refused
@@ -100,13 +110,14 @@ develop_in_cpp() {
 
 # The tutorial's programs need no development package but parley-dev, and they run on a host that
 # has only the package parley. Like those that were built for earlier releases, they come from
-# Debian's compiler and load Debian's libstdc++.
+# Debian's compiler and CMake, and load Debian's libstdc++.
 embed_node() {
   local host=$work/c/root
   mkdir "$root/tmp/embedded"
   awk -v folder="$root/tmp/" '/^This is `embedded/ { split($0, part, "`"); file = folder part[2] }
     /^```/ { if (inside) file = ""; inside = file != ""; next }
     inside { print > file }' "${source_dir:?}/docs/tutorials/embedding.md"
+  sed -i '1s/VERSION [0-9.]*/VERSION 3.25/' "$root/tmp/embedded/CMakeLists.txt"
   in_root "$root" sh -e -c 'cd /tmp/embedded; cmake -S . -B build; cmake --build build
     sed -i "s/ COMPONENTS client node//" CMakeLists.txt; cmake -S . -B build'
   cp "$root"/tmp/embedded/{counter.toml,build/counter,build/add} "$host"
