@@ -43,7 +43,7 @@ foreach(target folder IN ZIP_LISTS targets folders)
 endforeach()
 
 # An application that was built with the system's compiler runs with the system's libstdc++.
-add_library(parley_older_libstdcxx STATIC apps/libraries/older_libstdcxx.cc)
+add_library(parley_older_libstdcxx STATIC apps/libraries/node/runtime/older_libstdcxx.cc)
 target_link_libraries(parley_older_libstdcxx PRIVATE parley_flags)
 # std::atomic::wait is too large for that file, and its object in the archive needs nothing new.
 execute_process(COMMAND ${CMAKE_CXX_COMPILER} ${flags} -print-file-name=libstdc++.a

@@ -101,3 +101,12 @@ clang_options() {
   echo "-DCMAKE_CXX_FLAGS=--gcc-install-dir=${gcc%/*}"
   echo "-DCMAKE_EXE_LINKER_FLAGS=-Wl,-rpath,${library%/*}"
 }
+
+# configure_with_clang FOLDER CLANG [CMAKE_OPTION...]
+configure_with_clang() {
+  local options
+  mapfile -t options < <(clang_options "$2")
+  configure "$1" -DCMAKE_CXX_COMPILER="$2" "${options[@]}" "${@:3}"
+}
+
+configure_clang() { configure_with_clang "$1" "$(clang_command)" "${@:2}"; }
