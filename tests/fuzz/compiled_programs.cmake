@@ -18,10 +18,11 @@ function(parley_write_programs output language)
 endfunction()
 set(compiled_programs ${CMAKE_BINARY_DIR}/generated/compiled_programs.cc)
 parley_write_programs(${compiled_programs} mommie ${programs})
-# GCC 12 takes a comparison of shared bytes inside a sorted sequence for one beyond their end.
+# GCC takes a comparison of shared bytes inside a sorted sequence for one beyond their end, and the
+# destruction of a braced list in a conditional operand for the use of a dangling pointer.
 # Random programs compare things with themselves, and a backend is compiled without its use.
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  set(misread -Wno-stringop-overread)
+  set(misread -Wno-stringop-overread -Wno-dangling-pointer)
 else()
   set(misread -Wno-tautological-compare -Wno-unused-const-variable)
 endif()
