@@ -204,7 +204,7 @@ nodes = ["r1", "r2"]
         (self.folder / "s3.credentials").write_text("[default]\n")
         self.assertIn("parley@r1", self.attempt("apply", "--ssh", "--found").stderr)
         self.assertIn("/absent/", (self.hosts / f"{HOSTS[0]}.state/r1.log").read_text())
-        self.assertEqual(["s3.credentials" in files for _, files in sorted(self.on_hosts().items())],
+        self.assertEqual(["s3.credentials" in self.on_hosts()[host] for host in HOSTS],
                          [True, True, False])
         self.assertEqual((self.hosts / HOSTS[0] / "s3.credentials").stat().st_mode & 0o777, 0o600)
 
