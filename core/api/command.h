@@ -59,7 +59,10 @@ struct CommandReply {
   std::variant<Nil, std::int64_t, std::string, Status, Failure, Array, Map, bool, double> value{};
   Shape shape = Shape::Plain;
 
-  friend bool operator==(const CommandReply&, const CommandReply&) = default;
+  /// Clang cannot default this one, because it would need the pairs of Map too early.
+  friend bool operator==(const CommandReply& left, const CommandReply& right) {
+    return left.value == right.value && left.shape == right.shape;
+  }
 };
 
 inline Bytes encode_command(const Command& command) {

@@ -33,10 +33,9 @@ HostFile public_file(std::string content) {
 /// Nullopt if the path is not below the folder.
 std::optional<fs::path> path_below(const fs::path& folder, const fs::path& path) {
   std::error_code ignored;
-  const fs::path relative =
-      fs::absolute(path, ignored)
-          .lexically_normal()
-          .lexically_relative(fs::absolute(folder, ignored).lexically_normal());
+  fs::path relative = fs::absolute(path, ignored)
+                          .lexically_normal()
+                          .lexically_relative(fs::absolute(folder, ignored).lexically_normal());
   if (relative.empty() || *relative.begin() == "..") return std::nullopt;
   return relative;
 }

@@ -1,6 +1,8 @@
 // SPDX-License-Identifier: Apache-2.0
 #include "apps/parley/ssh/ssh_option.h"
 
+#include <fmt/format.h>
+
 #include <CLI/CLI.hpp>
 
 #include "apps/parley/ssh/host_agent.h"
@@ -35,7 +37,8 @@ RemoteCommand command_of(const CLI::App& verb) {
     if (option->get_positional() || name == "--ssh") continue;
     for (const std::string& value : option->results()) {
       // After a bare "=", the option would take the next word as its value.
-      const Words words = value.empty() ? Words{name, value} : Words{name + '=' + value};
+      const Words words =
+          value.empty() ? Words{name, value} : Words{fmt::format("{}={}", name, value)};
       command.options.insert(command.options.end(), words.begin(), words.end());
     }
   }

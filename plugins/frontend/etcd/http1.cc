@@ -150,7 +150,7 @@ bool Http1::take_header(Text line) {
   const std::string name = in_lower_case(line.substr(0, colon));
   const std::string value = in_lower_case(without_blanks(line.substr(colon + 1)));
   exchange_.head.take_header(name, value);
-  if (name == "connection" && value.find("close") != Text::npos) exchange_.closes = true;
+  if (name == "connection" && value.contains("close")) exchange_.closes = true;
   if (name == "expect") exchange_.expects_continue = value == "100-continue";
   if (name != "content-length" && name != "transfer-encoding") return true;
   // A proxy might find the end of a request with two lengths in another place.

@@ -81,7 +81,7 @@ bool take_prefix(Text& text, Text prefix) {
 
 const Route* find_route(const RequestHead& head) {
   Text path = Text{head.path}.substr(0, head.path.find('?'));
-  if (path == "/health" && head.path.find("serializable=true") != Text::npos) path = "/livez";
+  if (path == "/health" && head.path.contains("serializable=true")) path = "/livez";
   if (head.is_grpc) {
     if (!take_prefix(path, "/etcdserverpb.")) return nullptr;
   } else if (take_prefix(path, "/v3/") || take_prefix(path, "/v3beta/")) {
