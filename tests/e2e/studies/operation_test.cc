@@ -38,7 +38,7 @@ TEST(DAppOperationTest, CallsAreCountedErrorsAreLoggedAndTracesReplay) {
   EXPECT_THAT(metrics, HasSubstr("parley_dapp_undefined_total{instance=\"counter\"} 1\n"));
   EXPECT_TRUE(eventually([&] {
     const std::string log = cluster.log_of("r1");
-    return log.find("procedure add was stopped: the expression at lease_lock.ado:") != log.npos;
+    return log.contains("procedure add was stopped: the expression at lease_lock.ado:");
   }));
   EXPECT_TRUE(eventually([&] {
     return std::regex_search(run_parley("status " + cluster.file()).output,
