@@ -11,15 +11,13 @@ set(warnings
   # Designated initialisers rely on member defaults.
   -Wno-missing-field-initializers
   $<$<BOOL:${PARLEY_WERROR}>:-Werror>)
-# These warnings are heuristic, and each GCC has other false reports. They are errors only with the
-# GCC that CI uses, so that they stop no user.
+# These warnings are heuristic, and their false reports change with the libraries and with what GCC
+# inlines. They are printed, but stop no build.
 if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
-  set(PARLEY_ALLOW_HEURISTIC_WARNINGS array-bounds free-nonheap-object maybe-uninitialized restrict
-    stringop-overflow stringop-overread dangling-reference)
-  list(TRANSFORM PARLEY_ALLOW_HEURISTIC_WARNINGS PREPEND -Wno-error=)
-  if(CMAKE_CXX_COMPILER_VERSION VERSION_GREATER_EQUAL 13)
-    list(APPEND warnings ${PARLEY_ALLOW_HEURISTIC_WARNINGS})
-  endif()
+  set(heuristic array-bounds free-nonheap-object maybe-uninitialized restrict stringop-overflow
+    stringop-overread dangling-reference)
+  list(TRANSFORM heuristic PREPEND -Wno-error=)
+  list(APPEND warnings ${heuristic})
 endif()
 if(PROJECT_IS_TOP_LEVEL)
   target_compile_options(parley_flags INTERFACE ${warnings})

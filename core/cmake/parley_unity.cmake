@@ -79,9 +79,6 @@ function(parley_group_sources target)
     cmake_path(RELATIVE_PATH path BASE_DIRECTORY ${PROJECT_SOURCE_DIR} OUTPUT_VARIABLE relative)
     if(NOT alone AND relative IN_LIST PARLEY_COMPILE_ALONE)
       set(alone TRUE)
-      # GCC inlines differently outside the unit, and its false reports must not stop an edit.
-      set_property(SOURCE ${path} TARGET_DIRECTORY ${target}
-                   APPEND PROPERTY COMPILE_OPTIONS ${PARLEY_ALLOW_HEURISTIC_WARNINGS})
     endif()
     if(alone)
       list(APPEND grouped ${source})
