@@ -182,8 +182,11 @@ inline void EpochBackend::check_leader(Effects& effects) {
   effects.push_back(message_to(leader_id(), Hello{epoch()}));
   // A node that is kept out for its slow disk must notice when the disk has recovered.
   if (!is_member() && delays_.lags(self_, leader_id())) replica_.probe_disk();
-  if (std::exchange(leader_heard_, false)) return;
-  is_member() ? suspect(effects) : look_for_epoch(effects);
+  if (!leader_heard_) return is_member() ? suspect(effects) : look_for_epoch(effects);
+  // The leader has refuted any earlier suspicion. Without this, a late answer of the master would
+  // remove a working leader if it came before the first heartbeat of the next period.
+  if (!replays_old_trace_ && !suspects_leader()) suspecting_ = false;
+  leader_heard_ = false;
 }
 
 inline void EpochBackend::on_delay(PrincipalId node, ByteView record, Effects& effects) {

@@ -157,6 +157,8 @@ class Cluster {
     begin_reports(id);
   }
   void lossy(bool loses) { loses_ = loses; }
+  /// Each answer of the master takes this much longer.
+  void delay_master(Duration span) { master_delay_ = span; }
   void master_reached_by(Nodes nodes) { reaches_master_ = std::move(nodes); }
   void master_reached_by_all() {
     for (std::uint32_t i = 0; i < size(); ++i) reaches_master_.insert(i);
@@ -378,7 +380,7 @@ class Cluster {
     Event answer{.kind = Event::Kind::Answer, .to = event.to, .life = event.life};
     answer.request = event.request;
     answer.record = SharedBytes{encode_result(result)};
-    post(delay(), std::move(answer));
+    post(delay() + master_delay_, std::move(answer));
   }
 
   /// What is completed is not told to the rule: a base of a completed epoch shows by
@@ -637,6 +639,7 @@ class Cluster {
   std::set<std::pair<std::uint32_t, std::uint32_t>> cut_links_;
   std::map<std::pair<std::uint32_t, std::uint32_t>, SlowLink> slow_links_;
   Nodes reaches_master_;
+  Duration master_delay_{};
   bool loses_ = false;
   bool stopped_ = false;
 

@@ -225,6 +225,23 @@ TEST_P(EpochBackendTest, WritesSurviveAnyOneCutLink) {
   }
 }
 
+// Goal: while a cluster is founded, members hear no leader, and the master has none to answer them.
+TEST_P(EpochBackendTest, ALeaderThatIsHeardBeforeTheMasterAnswersKeepsItsPlace) {
+  const std::string plugin =
+      GetParam().starts_with("vertical_paxos") ? "vertical_paxos" : GetParam();
+  for (Duration delay = 1s; delay < 1200ms; delay += 5ms) {
+    Cluster cluster{options(3, 3), 1};
+    cluster.delay_master(delay);
+    cluster.crash(0);
+    cluster.run_for(500ms);
+    ASSERT_GT(cluster.notes(plugin + "_asked_master"), 0U);
+    cluster.start(0);
+    cluster.run_for(3s);
+    ASSERT_EQ(cluster.notes(plugin + "_suspected"), 0U) << delay;
+    ASSERT_EQ(cluster.fault(), "");
+  }
+}
+
 // Goal: the master keeps at most 256 epochs that are not completed.
 TEST_P(EpochBackendTest, TwoMembersThatCannotReachEachOtherDoNotExhaustTheMaster) {
   Cluster& cluster = start(2, 2);
