@@ -310,8 +310,9 @@ void Driver::count_output() {
 }
 
 void Driver::change_timers() {
-  if (output_.timers.empty()) return;
+  if (output_.timers.empty() && held_timeouts_.empty()) return;
   const auto now = SteadyClock::now();
+  held_timeouts_.on_step(node_, output_, now.time_since_epoch());
   retransmit_timers_.on_step(output_, now.time_since_epoch());
   for (const NodeOutput::TimerChange& change : output_.timers) {
     std::erase(settling_timers_, change.key);
@@ -451,6 +452,11 @@ void Driver::fire_settling_timers() {
 }
 
 bool Driver::postpone(const TimerKey& key, SteadyClock::time_point now) {
+  if (const Duration rest = held_timeouts_.postpone(key, now.time_since_epoch());
+      rest > Duration{}) {
+    timeouts_.set(key, now + rest);
+    return true;
+  }
   const Duration delay = retransmit_timers_.postpone(key, now.time_since_epoch());
   if (delay > Duration{}) timers_.set(key, now + delay);
   return delay > Duration{};

@@ -23,6 +23,7 @@
 #include <vector>
 
 #include "apps/control/code/peer_filter.h"
+#include "apps/control/links/held_timeouts.h"
 #include "apps/control/links/retransmit_timers.h"
 #include "apps/host/links/links.h"
 #include "apps/host/node/check_queue.h"
@@ -260,6 +261,7 @@ class Driver final : public LinkReceiver, private Chooser {
   TimerHeap<TimerKey> timeouts_;           ///< They wait for the links to be read.
   std::vector<TimerKey> settling_timers_;  ///< Of no time.
   RetransmitTimers retransmit_timers_;
+  HeldTimeouts held_timeouts_;
   LoopTimer loop_timer_;
   std::optional<SteadyClock::time_point> armed_;
 

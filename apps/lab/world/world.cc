@@ -4,6 +4,7 @@
 #include <algorithm>
 
 #include "apps/checkers/trace/trace.h"
+#include "apps/control/links/held_timeouts.h"
 #include "apps/control/links/retransmit_timers.h"
 #include "apps/service/disk/stalled_sync.h"
 #include "core/base/overloaded.h"
@@ -202,6 +203,10 @@ void World::fire(const Event& event) {
   if (postponed(event, slot)) return;
   const PrincipalId node{entry.node};
   const TimerKey key = entry.key;
+  if (slot.held_timeouts != nullptr) {
+    if (const Duration rest = slot.held_timeouts->postpone(key, now_); rest > Duration{})
+      return queue_.push(now_ + rest, event.kind, event.payload);
+  }
   if (slot.retransmits != nullptr) {
     slot.retransmits->on_loss(reconnected_at_);
     if (const Duration delay = slot.retransmits->postpone(key, now_); delay > Duration{})
@@ -312,6 +317,7 @@ void World::digest_step(PrincipalId node, const NodeInput& input, const NodeOutp
 
 void World::apply_timers(PrincipalId node, const NodeOutput& output) {
   Slot& slot = slots_[node.value];
+  const Node* const kernel = slot.machine->kernel();
   for (const NodeOutput::TimerChange& change : output.timers) {
     cancel_timer(slot, change.key);
     if (!change.set) continue;
@@ -320,7 +326,11 @@ void World::apply_timers(PrincipalId node, const NodeOutput& output) {
     queue_.push(now_ + world_time(own, slot.drift_ppm), EventKind::Timer, slot.timers);
     if (change.key.owner == TimerKey::Owner::Publication && slot.retransmits == nullptr)
       slot.retransmits = std::make_unique<RetransmitTimers>();
+    if (slot.held_timeouts == nullptr && kernel != nullptr &&
+        HeldTimeouts::is_held(*kernel, change))
+      slot.held_timeouts = std::make_unique<HeldTimeouts>();
   }
+  if (slot.held_timeouts != nullptr) slot.held_timeouts->on_step(*kernel, output, now_);
   if (slot.retransmits == nullptr) return;
   slot.retransmits->on_loss(reconnected_at_);
   slot.retransmits->on_step(output, now_);
@@ -431,6 +441,7 @@ void World::crash(PrincipalId node, bool torn) {
   PARLEY_ASSERT(slot.machine != nullptr);
   slot.machine.reset();
   slot.retransmits.reset();
+  slot.held_timeouts.reset();
   reconnected_at_ = now_;
   slot.paused_until = {};
   while (slot.timers != none) {

@@ -24,6 +24,7 @@
 
 namespace parley {
 
+class HeldTimeouts;
 class RetransmitTimers;
 
 struct WorldSetting {
@@ -168,6 +169,7 @@ class World {
     std::unique_ptr<SimulatedNode> machine;         ///< Null: down.
     std::unique_ptr<struct DiskQueue> disk;         ///< Null: never persisted anything.
     std::unique_ptr<RetransmitTimers> retransmits;  ///< Null: it has published nothing.
+    std::unique_ptr<HeldTimeouts> held_timeouts;    ///< Null: it has had none.
     Duration paused_until{};
     std::uint32_t timers = none;  ///< First of a list in the pool.
     std::uint32_t incarnation = 0;
