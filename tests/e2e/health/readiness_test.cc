@@ -24,8 +24,6 @@ TEST_P(QuorumTest, PausedPeersAreNoQuorum) {
   cluster_.start_all();
   const bool has_leader = std::string{GetParam()} != "caspaxos";
   const std::string node = has_leader ? cluster_.leader() : "r1";
-  // A member of a chain that starts late is removed, and rejoins.
-  ASSERT_TRUE(eventually([&] { return cluster_.of_kv(node, "parley_members_available") == 3; }));
   const std::size_t logged = cluster_.log_of(node).size();
   for (const std::string& peer : WatchedCluster::others(node)) cluster_.signal(peer, SIGSTOP);
   ASSERT_TRUE(cluster_.is_unready(node, "object kv: no quorum: 1 of 3 members are available"));

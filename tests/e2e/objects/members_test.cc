@@ -45,22 +45,19 @@ TEST_P(MembersTest, AFourthTakesTheSeatOfOneThatDied) {
     return order.size() == 3;
   }));
   ASSERT_TRUE(std::ranges::is_permutation(order, Names{"r1", "r2", "r3"}));
-  // The death of the first one, which may lead, could change the order.
-  const std::string first = order.front();
-  const std::string last = order.back();
   change("add r4");
   order.emplace_back("r4");
   ASSERT_TRUE(cluster.members_become(order));
   EXPECT_TRUE(load.goes_on());
-  cluster.kill_hard(last);
-  change("remove " + last);
-  std::erase(order, last);
+  cluster.kill_hard("r3");
+  change("remove r3");
+  std::erase(order, "r3");
   ASSERT_TRUE(cluster.members_become(order));
   EXPECT_TRUE(load.goes_on());
   // Now r4 is needed.
-  cluster.kill_hard(first);
+  cluster.kill_hard("r1");
   EXPECT_TRUE(load.goes_on());
-  for (const std::string& node : {first, last}) {
+  for (const char* node : {"r1", "r3"}) {
     cluster.start(node);
     EXPECT_TRUE(cluster.is_ready(node)) << node;
   }

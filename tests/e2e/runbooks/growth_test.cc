@@ -90,15 +90,7 @@ void GrowthTest::grow(const Names& objects) {
     const StrictClient client{old_addresses};
     run("keys gen " + cluster.file());
     ASSERT_NO_FATAL_FAILURE(reload({"r1", "r2", "r3"}));
-    // Only a backend with a configuration master may have replaced its head since the start.
-    Names order{"r1", "r2", "r3"};
-    ASSERT_TRUE(eventually([&] {
-      const Names found = cluster.members_at("r1");
-      if (objects.size() > 1 && std::ranges::is_permutation(found, order)) order = found;
-      return found == order;
-    }));
     for (const std::string node : {"r4", "r5"}) {
-      order.push_back(node);
       cluster.copy_to({node});
       cluster.start(node);
       // A node is not ready before it follows the configuration master.
@@ -110,7 +102,7 @@ void GrowthTest::grow(const Names& objects) {
       }
       ASSERT_TRUE(load.goes_on());
     }
-    ASSERT_TRUE(cluster.members_at_become("r1", order));
+    ASSERT_TRUE(cluster.members_at_become("r1", {"r1", "r2", "r3", "r4", "r5"}));
     ASSERT_TRUE(load.goes_on());
   }
   // Every quorum now needs both new nodes, and r3, which has never restarted.

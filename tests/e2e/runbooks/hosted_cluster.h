@@ -49,15 +49,12 @@ class HostedCluster : public ShippedCluster {
                   const std::string& arguments = "") const {
     return run_parley(verb + ' ' + file_at(node) + ' ' + arguments);
   }
-  /// The members of `kv`, in order. It is empty if the node cannot tell.
-  std::vector<std::string> members_at(const std::string& node) const {
-    const auto body =
-        nlohmann::json::parse(run_at(node, "objects members", "kv --json").output, nullptr, false);
-    return body.is_object() ? body.value("members", std::vector<std::string>{})
-                            : std::vector<std::string>{};
-  }
   bool members_at_become(const std::string& node, const std::vector<std::string>& wanted) const {
-    return eventually([&] { return members_at(node) == wanted; });
+    return eventually([&] {
+      const auto body = nlohmann::json::parse(run_at(node, "objects members", "kv --json").output,
+                                              nullptr, false);
+      return body.is_object() && body["members"] == wanted;
+    });
   }
 
  private:
