@@ -9,7 +9,14 @@
 # pages, which saves clang more than a tenth of its time.
 find_program(CCACHE_PROGRAM ccache)
 if(CCACHE_PROGRAM AND NOT CMAKE_CXX_COMPILER_LAUNCHER)
+  # ccache guesses the compiler from its name, which fails for a script named c++. It would then
+  # compile each clone's precompiled header again, and with it every object.
+  set(ccache_type auto)
+  if(CMAKE_CXX_COMPILER_ID STREQUAL GNU)
+    set(ccache_type gcc)
+  endif()
   set(CMAKE_CXX_COMPILER_LAUNCHER env CCACHE_BASEDIR=${PROJECT_SOURCE_DIR} CCACHE_NOHASHDIR=1
+    CCACHE_COMPILERTYPE=${ccache_type}
     CCACHE_DEPEND=1 CCACHE_PCH_EXTSUM=1 CCACHE_SLOPPINESS=pch_defines,time_macros
     GLIBC_TUNABLES=glibc.malloc.hugetlb=1:glibc.malloc.top_pad=67108864 ${CCACHE_PROGRAM})
 endif()

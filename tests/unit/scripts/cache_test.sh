@@ -3,8 +3,8 @@
 #
 # Usage: cache_test.sh SOURCE_DIRECTORY
 #
-# Tests on a small project that clones share the results of clang and clang-tidy through ccache, and
-# that no result outlives a change of what it depends on.
+# Tests on a small project that clones share the results of GCC, clang and clang-tidy through ccache,
+# and that no result outlives a change of what it depends on.
 # shellcheck source=/dev/null
 source "$1/tests/packaging/steps.sh"
 source "$1/tests/scripts/dependencies.sh"
@@ -63,6 +63,22 @@ objects() {
     "$(ninja -C build-lint -t commands -s CMakeFiles/small.dir/main.cc.o)"
 }
 
+# `./dev` calls the GCC of conda-forge through such a script.
+objects_of_gcc() {
+  local name hits=0
+  printf '#!/bin/sh\nexec %s "$@"\n' "${CXX:-c++}" >"$work/c++"
+  chmod +x "$work/c++"
+  for name in gcc_one gcc_two; do
+    enter_clone "$name" -DCMAKE_CXX_COMPILER="$work/c++"
+    has_hits "$hits" ninja -C build-lint
+    prints first build-lint/small
+    hits=2 # The precompiled header and the object.
+  done
+  sed -i s/first/other/ value.h
+  has_hits 0 ninja -C build-lint
+  prints other build-lint/small
+}
+
 findings() {
   local name hits=0 tidy=("$source_dir/tests/scripts/tidy_unit.sh" main.cc other.cc)
   export TIDY_COMMAND=$linter TIDY_FILTER=. TIDY_SETTINGS=first
@@ -86,4 +102,5 @@ findings() {
 }
 
 step "clones share clang's objects until a precompiled file changes" objects
+step "clones share GCC's objects, also if a script calls it" objects_of_gcc
 step "clones share a pass of clang-tidy until a file or an option changes" findings
