@@ -3,8 +3,8 @@
 #
 # Usage: cache_test.sh SOURCE_DIRECTORY
 #
-# Tests on a small project that clones share the results of GCC, clang and clang-tidy through ccache,
-# and that no result outlives a change of what it depends on.
+# Tests on a small project that clones share the results of GCC, clang and clang-tidy through
+# ccache, and that no result outlives a change of what it depends on.
 # shellcheck source=/dev/null
 source "$1/tests/packaging/steps.sh"
 source "$1/tests/scripts/dependencies.sh"
