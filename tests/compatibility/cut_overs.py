@@ -30,13 +30,14 @@ for i = 1, 5000 do
   redis.call('APPEND', 'text', value)
 end"""
 # One round of writes, with its number. None of them needs the whole key to be read again.
+# Each must change something, because the source counts any other write without replicating it.
 BUSY_WRITES = """RPUSH list r{n} s{n}; LPOP list; LPUSH list l{n}; LMOVE list list LEFT RIGHT;
 LSET list -40 {n}; RPOP list; LTRIM list 1 -1; RPOPLPUSH list list; RPUSH list t{n}; SADD set a{n};
 SPOP set; ZADD ranking {n}.5 z{n}; ZINCRBY ranking 2 z{n}; ZPOPMAX ranking; ZADD ranking 0 y{n};
 ZREMRANGEBYSCORE ranking 0 0; ZADD ranking 0 w{n}; ZREMRANGEBYRANK ranking 30 30; HSET hash f{n} v;
 HINCRBY hash count 1; HDEL hash {n}; XADD stream MAXLEN 5000 * f {n}; XACK stream g {n}-0;
 XREADGROUP GROUP g c COUNT 2 STREAMS stream >; APPEND text {n}; SETRANGE text {n}000 changed;
-SETBIT text {n}777 1; BITFIELD text INCRBY u16 #{n}11 1; EXPIRE text 9999"""
+SETBIT text {n}776 1; BITFIELD text INCRBY u16 #{n}11 1; EXPIRE text 9999"""
 # Each changes a part that those writes do not name, and keeps the key's length.
 HIDDEN_WRITES = {
     "list": "LSET list 2500 hidden",
