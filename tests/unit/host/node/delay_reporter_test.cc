@@ -8,32 +8,19 @@
 #include "apps/host/node/driver.h"
 #include "apps/host/os/workers.h"
 #include "tests/unit/host/node/host_fixture.h"
+#include "tests/unit/host/node/scripted_backend.h"
 
 namespace parley::delay_reporter_test {
 namespace {
 
 using host_test::run_until;
+using host_test::Script;
+using host_test::Scripted;
 
 constexpr PrincipalId a{0};
 constexpr PrincipalId b{1};
 constexpr InstanceId traffic{1};
 constexpr PortId port_test{100};
-
-using Script = std::function<void(const Input&, Effects&)>;
-
-/// A backend, and its factory, that runs the test's script.
-class Scripted final : public Machine, public BackendFactory {
- public:
-  explicit Scripted(Script script) : script_(std::move(script)) {}
-  void step(const Input& input, Effects& effects) override { script_(input, effects); }
-  void encode(StateWriter& /*out*/) const override {}
-  std::unique_ptr<Machine> clone() const override { return std::make_unique<Scripted>(script_); }
-  std::uint32_t invokes_per_pull_max() const override { return 0; }
-  std::unique_ptr<Machine> create(const BackendSpec& /*spec*/) const override { return clone(); }
-
- private:
-  Script script_;
-};
 
 /// A disk on which a batch takes as long as the test says.
 class StuckCommitter final : public Committer {
