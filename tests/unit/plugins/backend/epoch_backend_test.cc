@@ -38,6 +38,9 @@ class EpochBackendTest : public ::testing::TestWithParam<std::string> {
     cluster_->run_for(3s);
     return cluster_->run(cluster_->leader(), "write " + std::to_string(++writes_), 1);
   }
+  static std::string note(const std::string& name) {
+    return (GetParam().starts_with("vertical_paxos") ? "vertical_paxos" : GetParam()) + "_" + name;
+  }
   PrincipalSet members() const { return cluster_->told(cluster_->leader()).members; }
   void TearDown() override { EXPECT_EQ(cluster_ ? cluster_->fault() : "", ""); }
 
@@ -227,19 +230,33 @@ TEST_P(EpochBackendTest, WritesSurviveAnyOneCutLink) {
 
 // Goal: while a cluster is founded, members hear no leader, and the master has none to answer them.
 TEST_P(EpochBackendTest, ALeaderThatIsHeardBeforeTheMasterAnswersKeepsItsPlace) {
-  const std::string plugin =
-      GetParam().starts_with("vertical_paxos") ? "vertical_paxos" : GetParam();
   for (Duration delay = 1s; delay < 1200ms; delay += 5ms) {
     Cluster cluster{options(3, 3), 1};
     cluster.delay_master(delay);
     cluster.crash(0);
     cluster.run_for(500ms);
-    ASSERT_GT(cluster.notes(plugin + "_asked_master"), 0U);
+    ASSERT_GT(cluster.notes(note("asked_master")), 0U);
     cluster.start(0);
     cluster.run_for(3s);
-    ASSERT_EQ(cluster.notes(plugin + "_suspected"), 0U) << delay;
+    ASSERT_EQ(cluster.notes(note("suspected")), 0U) << delay;
     ASSERT_EQ(cluster.fault(), "");
   }
+}
+
+// Goal: a heartbeat refutes the leader's silence, but not its slow disk.
+TEST_P(EpochBackendTest, ALeaderWithASlowDiskStaysSuspectedUntilTheMasterAnswers) {
+  Cluster& cluster = start();
+  const std::uint32_t leader = cluster.leader();
+  cluster.master_reached_by({});
+  for (std::uint32_t id = 0; id < 3; ++id) {
+    cluster.add_caller(id);
+    cluster.slow_disk(id, id == leader ? 250ms : 0ms);
+  }
+  cluster.run_for(5s);
+  EXPECT_EQ(cluster.notes(note("slow_disk")), 2U) << "each follower begins one suspicion";
+  cluster.master_reached_by_all();
+  cluster.run_for(3s);
+  EXPECT_NE(cluster.leader(), leader);
 }
 
 // Goal: the master keeps at most 256 epochs that are not completed.
