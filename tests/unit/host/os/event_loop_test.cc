@@ -275,8 +275,9 @@ TEST_F(EventLoopTest, ATaskAfterTheTurnFollowsThoseThatAreReady) {
       order += loop_.is_between_turns() ? "after" : "within";
       loop_.stop();
     });
-    loop_.post([&] { order += loop_.is_between_turns() ? "wrong " : "ready "; });
   });
+  // A task that the first one posted could miss the turn, whose duration is limited.
+  loop_.post([&] { order += loop_.is_between_turns() ? "wrong " : "ready "; });
   loop_.run();
   EXPECT_EQ(order, "ready after");
 }
