@@ -7,6 +7,7 @@ Usage: without_replica.py BUILD [ARGUMENTS OF UNITTEST]
 import contextlib
 import re
 import select
+import signal
 import socket
 import subprocess
 from collections.abc import Callable
@@ -123,6 +124,17 @@ def blocked(port: int, before: str, command: str, writes: list[str]) -> list[obj
         return [read_reply(connection.makefile("rb")), replies]
 
 
+def last_reported(hosts: Hosts, port: int, *names: str) -> list[str | None]:
+    """Stops the members for a moment, so that INFO can only show what they have last sent."""
+    for member in hosts.members:
+        hosts.processes[member].send_signal(signal.SIGSTOP)
+    try:
+        return figures(port, "SELECT 1;INFO memory", *names)
+    finally:
+        for member in hosts.members:
+            hosts.processes[member].send_signal(signal.SIGCONT)
+
+
 def download(hosts: Hosts, index: int, name: str) -> bytes:
     file = hosts.folder / f"{name}.rdb"
     words = ["redis-cli", "-h", HOST, "-p", str(hosts.ports[index]), "--rdb", str(file)]
@@ -214,6 +226,8 @@ class WithoutReplicaTest(HostsTest):
             self.assertGreater(int(str(figures(port, "INFO stats", "evicted_keys")[0])), 0)
             known = figures(port, "SELECT 1;INFO memory", *names)
             self.assertEqual(known, ["allkeys-lfu", "98", "98"])
+            # Two current reports suffice for a gateway's counters, but a shrunken size needs three.
+            wait_until("the sizes are sent", lambda: last_reported(hosts, port, *names) == known)
             for member in hosts.members:
                 hosts.kill(member)
             self.assertEqual(figures(port, "SELECT 1;INFO memory", *names), known)
