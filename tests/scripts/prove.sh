@@ -47,7 +47,7 @@ compare_graphs() {
 test_prover() {
   ensure_packages z3 python3
   configure_gcc
-  compile build parley write_models
+  compile build parley every_plugin write_models
   say "proving the example programs, and comparing the prover with the checker"
   /usr/bin/python3 -B tests/prover/prover_test.py build/bin --verbose
   /usr/bin/python3 -B tests/prover/ado_test.py build/bin --verbose

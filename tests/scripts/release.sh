@@ -156,7 +156,7 @@ prepare_jobs() {
       verb_sanitize --build-only full
       ;;
     sanitizers/*) verb_sanitize --build-only "$2" ;;
-    proofs/) build_whole_units parley write_models print_model_graph ;;
+    proofs/) build_whole_units parley every_plugin write_models print_model_graph ;;
     packages/)
       require_namespaces
       verb_package
