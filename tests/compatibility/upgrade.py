@@ -162,8 +162,20 @@ authentication = [{{ from = "*", mechanisms = ["{mechanism}"] }}]
     def stop(self, index: int) -> None:
         process = self.processes.pop(index)
         process.terminate()
-        if process.wait() != 0:
+        if process.wait() != 0 and not self.was_left_behind(index, process.returncode):
             raise RuntimeError(f"r{index} stopped with status {process.returncode}")
+
+    def was_left_behind(self, index: int, status: int) -> bool:
+        """Whether the last old member has exited because the cluster version rose without it.
+
+        A configuration master removes a member that begins to stop, so the version can rise while
+        that member still runs. With fixed members, it must wait for every one of them.
+        """
+        is_last = all(release_of(self.builds[member]) > release_of(self.builds[index])
+                      for member in MEMBERS if member != index)
+        log = (self.folder / f"{index}.log").read_text(errors="replace")
+        return (self.has_oracle and is_last and status == os.EX_CONFIG
+                and "error: the cluster is at cluster version" in log)
 
     def replace(self, index: int, build: Path) -> None:
         if index in self.processes:
