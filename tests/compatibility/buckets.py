@@ -147,11 +147,17 @@ class BucketFixture(HostsTest):
         wait_until(f"a condition names {cause}", lambda: cause in self.conditions(), 60)
         self.assertIn("backup_failing", self.conditions())
 
+    def kill_all(self) -> None:
+        """An upload can outlive its node, so this also waits until the bucket no longer changes."""
+        for index in self.hosts.members:
+            self.hosts.kill(index)
+        self.proxy.drain()
+
     def lose_all_machines(self) -> None:
         """Builds new ones with new keys from the deployment file that is in the bucket."""
         hosts = self.hosts
+        self.kill_all()
         for index in hosts.members:
-            hosts.kill(index)
             shutil.rmtree(hosts.home(index))
         if len(hosts.members) > 1:
             shutil.rmtree(hosts.folder / "keys")
@@ -308,7 +314,7 @@ class BucketTest(BucketFixture):
         hosts.expect(0, f"SETRANGE large {9 * MIB} x", str(9 * MIB + 1))
         self.assertTrue(uploading.wait(60))
         hosts.expect(0, "DEL large", "1")
-        hosts.kill(0)
+        self.kill_all()
         [base] = [key[:-4] for key in self.minio.keys(self.prefix) if key.endswith(".base.tmp")]
         self.assertEqual(len(self.minio.uploads(base)), 1)
         self.assertNotIn(base, self.minio.keys(self.prefix))
@@ -336,7 +342,7 @@ class BucketTest(BucketFixture):
         self.configure("retention = '1s'")
         self.begin_alone()
         self.await_backup()
-        hosts.kill(0)
+        self.kill_all()
         earlier = self.minio.keys(self.prefix)
         series = earlier[0].split("/")[-2]
         self.proxy.fault = lambda request, forward: (
@@ -353,7 +359,7 @@ class BucketTest(BucketFixture):
         hosts.expect(0, "SET late 1", "OK")
         for _ in range(2):
             self.await_backup()
-        hosts.kill(0)
+        self.kill_all()
         keys = self.minio.keys(self.prefix)
         tails = [key for key in keys if key.endswith(".tail")]
         folder = tails[0].rpartition("/")[0]
@@ -434,7 +440,7 @@ class BucketTest(BucketFixture):
         self.hosts.tables = f"[backup]\ndirectory = './{self.address}'\ninterval = '100ms'\n"
         self.begin_alone()
         wait_until("the folder has a backup", lambda: self.report()["covers"], 60)
-        hosts.kill(0)
+        self.kill_all()
         self.configure()
         hosts.write()
         hosts.start(0)
@@ -455,8 +461,7 @@ class LongBucketTest(BucketFixture):
                    lambda: sum(each["bases"] > 3 for each in self.report()["series"]) == 3, 60)
         hosts.expect(0, "FLUSHALL", "OK")
         self.await_backup()
-        for index in hosts.members:
-            hosts.kill(index)
+        self.kill_all()
         point = self.report()["actions"][0]["restore"]
         keys = self.minio.keys(self.prefix)
         archived = next(key for key in keys if "/r1/" in key and key.endswith(".tail"))
@@ -570,7 +575,7 @@ class LongBucketTest(BucketFixture):
         wait_until("retention has run", lambda: datetime.fromisoformat(
             self.report()["covers"][0]["from"]).timestamp() > first, 60)
         self.assertEqual(self.conditions(), "[]")
-        self.hosts.kill(0)
+        self.kill_all()
         self.assertEqual(self.hosts.log(0).count("deletions free nothing"), 1)
         self.hosts.parley(0, "backup restore", "kv", "--to", "latest", "--output", "state")
 

@@ -8,6 +8,7 @@ import hmac
 import http.client
 import os
 import re
+import socket
 import ssl
 import threading
 import time
@@ -15,9 +16,10 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
+from typing import Any
 from urllib.parse import quote, unquote_plus
 
-from servers import HOST, Servers
+from servers import HOST, Servers, wait_until
 
 ACCESS_KEY = "backup-test"
 SECRET_KEY = "se/cret+of=the-test"
@@ -127,7 +129,11 @@ class Handler(BaseHTTPRequestHandler):
     server: "Proxy"
 
     def relay(self) -> None:
-        body = self.rfile.read(int(self.headers.get("Content-Length", "0")))
+        size = int(self.headers.get("Content-Length", "0"))
+        body = self.rfile.read(size)
+        if len(body) < size:  # The sender has died, and MinIO would wait for the rest.
+            self.close_connection = True
+            return
         headers = {name: value for name, value in self.headers.items() if name != "Expect"}
         self.server.last_request.headers, self.server.last_request.body = headers, body
         reply = self.server.fault(
@@ -154,6 +160,7 @@ class Proxy(ThreadingHTTPServer):
         super().__init__((HOST, 0), Handler)
         self.target = target
         self.fault: Fault = healthy
+        self.connections: set[object] = set()
         self.last_request = threading.local()  # A fault finds its `headers` and `body` here.
         self.url = f"http{'s' if certificate else ''}://{HOST}:{self.server_port}"
         if certificate:
@@ -161,6 +168,22 @@ class Proxy(ThreadingHTTPServer):
             context.load_cert_chain(certificate)
             self.socket = context.wrap_socket(self.socket, server_side=True)
         threading.Thread(target=self.serve_forever, args=(0.05,), daemon=True).start()
+
+    def verify_request(self, request: Any, client_address: object) -> bool:
+        self.connections.add(request)
+        return True
+
+    def close_request(self, request: Any) -> None:
+        super().close_request(request)
+        self.connections.discard(request)
+
+    def drain(self) -> None:
+        """Waits until every client has disconnected, and MinIO has answered all their requests."""
+        # Connections are accepted in order, so none is still queued when this one has been served.
+        with socket.create_connection((HOST, self.server_port), timeout=60) as last:
+            last.shutdown(socket.SHUT_WR)
+            last.recv(1)
+        wait_until("the proxy has no connections", lambda: not self.connections)
 
     def handle_error(self, request: object, client_address: object) -> None:
         """The tests kill nodes in the middle of their requests."""
