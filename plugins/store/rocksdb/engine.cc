@@ -3,12 +3,14 @@
 
 #include <rocksdb/cache.h>
 #include <rocksdb/file_system.h>
+#include <rocksdb/listener.h>
 #include <rocksdb/sst_partitioner.h>
 #include <rocksdb/table.h>
 #include <rocksdb/version.h>
 #include <rocksdb/wal_filter.h>
 #include <rocksdb/write_batch.h>
 
+#include <algorithm>
 #include <cstring>
 
 #include "core/base/codec.h"
@@ -24,6 +26,19 @@ class NoLog final : public engine::Logger {
  public:
   using engine::Logger::Logv;
   void Logv(const char*, va_list) override {}
+};
+
+/// Makes a failed flush or compaction fail every later write. RocksDB would instead wait for disk
+/// space by itself, and block a stalled write meanwhile without telling the node.
+class FinalErrors final : public engine::EventListener {
+ public:
+  void OnBackgroundError(engine::BackgroundErrorReason, engine::Status* error) override {
+    constexpr auto fatal = engine::Status::Severity::kFatalError;
+    *error = engine::Status{*error, std::max(error->severity(), fatal)};
+  }
+  void OnErrorRecoveryBegin(engine::BackgroundErrorReason, engine::Status, bool* recover) override {
+    *recover = false;
+  }
 };
 
 /// Stops the replay of a log file at a gap in its sequence numbers. RocksDB skips a zeroed block
@@ -99,6 +114,7 @@ engine::Options engine_options(std::uint64_t segment_bytes) {
   options.env = &engine_environment();
   options.create_if_missing = true;
   options.paranoid_checks = true;
+  options.listeners.push_back(std::make_shared<FinalErrors>());
   options.info_log = std::make_shared<NoLog>();
   options.info_log_level = engine::FATAL_LEVEL;
   options.stats_dump_period_sec = 0;

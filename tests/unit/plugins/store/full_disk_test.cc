@@ -7,8 +7,10 @@
 
 #include <atomic>
 #include <cerrno>
+#include <chrono>
 #include <cstring>
 #include <fstream>
+#include <future>
 
 #include "plugins/store/journal/journal.h"
 #include "plugins/store/rocksdb/rocksdb.h"
@@ -62,10 +64,11 @@ class FullDiskTest : public ::testing::TestWithParam<Setting> {
   }
   void free_space() const { fs::remove(disk_ / "ballast"); }
 
-  /// Appends and syncs until the disk is full. `synced` counts what was promised.
-  static Status write_until_full(Store& store, std::size_t& synced) {
+  /// Appends and syncs until the disk is full, or until `limit` records are synced.
+  static Status write_until_full(Store& store, std::size_t& synced,
+                                 std::size_t limit = appends_max) {
     Status status;
-    while (status.ok() && synced < appends_max) {
+    while (status.ok() && synced < limit) {
       const StoreChange change{instance, {Append{SharedBytes{record(synced + 1)}}}};
       status = store.append({&change, 1});
       if (status.ok()) status = store.sync();
@@ -156,6 +159,31 @@ TEST_P(FullDiskRocksDbTest, OpeningOnAFullDiskIsAnErrorAndChangesNothing) {
   auto store = open();
   ASSERT_TRUE(store.ok()) << store.error().message;
   expect_recovers(**store, synced);
+}
+
+// Goal: the log still has room, but RocksDB holds writes back until a compaction has finished.
+TEST_P(FullDiskRocksDbTest, AWriteThatAwaitsACompactionWithoutRoomIsAnError) {
+  constexpr std::size_t backlog = 1'000;  // At least five segments, and writes stop at four.
+  std::size_t synced = 0;
+  auto store = open().value();
+  ASSERT_TRUE(store->recover(instance).ok());
+  store->stop_compacting();
+  ASSERT_TRUE(write_until_full(*store, synced, backlog).ok());
+  store.reset();
+
+  store = open().value();
+  ASSERT_TRUE(store->recover(instance).ok());
+  take_space(256 << 10);
+  ASSERT_TRUE(store->on_shortage([](std::uint64_t) { return false; }));  // Compactions begin.
+  auto write =
+      std::async(std::launch::async, [&] { return write_until_full(*store, synced, backlog + 1); });
+  EXPECT_EQ(write.wait_for(std::chrono::minutes{1}), std::future_status::ready);
+  free_space();  // This also ends a write that hangs.
+  const Status full = write.get();
+  ASSERT_FALSE(full.ok());
+  expect_says_full(full.error());
+  store.reset();
+  expect_recovers(*open().value(), backlog);
 }
 
 TEST_P(FullDiskTest, AStoreCannotBeginWithoutSpace) {
