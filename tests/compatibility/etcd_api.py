@@ -6,11 +6,13 @@ Usage: etcd_api.py BUILD [ARGUMENTS OF UNITTEST]
 
 import contextlib
 import json
+import os
 import re
 import subprocess
+from pathlib import Path
 
 from etcd_case import EtcdStoreTest, run_tests_with
-from etcd_servers import EtcdStore, Json, encoded
+from etcd_servers import EtcdStore, Json, encoded, find_program
 from servers import wait_until
 
 BILLION = 10**9
@@ -182,6 +184,11 @@ class EtcdApiTest(EtcdStoreTest):
             self.assertFalse(self.store.file.exists())
         self.store.parley("init", ".", "--api", "etcd", "--hosts", "127.0.0.1")
         self.assertIn("differs from --api", self.store.parley("start", "--api", "redis", status=78))
+
+    def test_a_program_of_a_relative_build_folder_runs(self) -> None:
+        """`./dev bench etcd` names the build by a relative path."""
+        etcdctl = find_program(Path(os.path.relpath(self.store.build)), "etcdctl")
+        self.assertIn("etcdctl version", self.store.run(etcdctl, "version").stdout)
 
 
 if __name__ == "__main__":

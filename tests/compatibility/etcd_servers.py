@@ -27,8 +27,8 @@ ENVIRONMENT = {
 
 
 def find_program(build: Path, name: str) -> str:
-    """Empty if it is not installed."""
-    installed = sorted(build.glob(f"current_servers/*/bin/{name}"))
+    """Empty if it is not installed. The path is absolute, as programs run in their own folder."""
+    installed = sorted(build.resolve().glob(f"current_servers/*/bin/{name}"))
     return str(installed[0]) if installed else shutil.which(name) or ""
 
 
